@@ -200,29 +200,21 @@ export class GatewayHost {
 
   /** Subscribes to the bus and joins the cluster. */
   start(): void {
-    const { ports, options, subjects, router, member, blocked, guard } = this.parts;
+    const { ports, options, subjects, router, member, blocked, tracking, recovery, guard } = this.parts;
     const { data, control, clock } = ports;
+    const listen = (subject: string, handle: (message: BusMessage) => void, queue?: string): BusSubscription =>
+      data.subscribe(subject, (message) => guard(() => handle(message)), queue === undefined ? undefined : { queue });
     this.subscriptions.push(
       data.subscribe(
         subjects.allReplies(options.nodeId),
         (message) => this.declared(this.onReplies, message, undefined),
         { isTransient: true },
       ),
-      data.subscribe(subjects.hints(options.nodeId), ({ payload }) => guard(() => blocked.onHints(payload))),
-      data.subscribe(subjects.invalidations(options.nodeId), ({ payload }) =>
-        guard(() => this.parts.tracking.onFrame(payload)),
-      ),
-      data.subscribe(
-        subjects.unresolvedTransactions,
-        ({ payload }) => guard(() => this.parts.recovery.onUnresolved(payload)),
-        { queue: RECOVERY_QUEUE },
-      ),
-      data.subscribe(subjects.subscriberCounts(options.nodeId), (message) =>
-        guard(() => this.pubsub.announced.onMessage(message)),
-      ),
-      data.subscribe(subjects.relayedMessages(options.nodeId), (message) =>
-        guard(() => this.pubsub.onRelayed(message)),
-      ),
+      listen(subjects.hints(options.nodeId), ({ payload }) => blocked.onHints(payload)),
+      listen(subjects.invalidations(options.nodeId), ({ payload }) => tracking.onFrame(payload)),
+      listen(subjects.unresolvedTransactions, ({ payload }) => recovery.onUnresolved(payload), RECOVERY_QUEUE),
+      listen(subjects.subscriberCounts(options.nodeId), (message) => this.pubsub.announced.onMessage(message)),
+      listen(subjects.relayedMessages(options.nodeId), (message) => this.pubsub.onRelayed(message)),
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
       ...this.parts.diagnostics.subscribe(),
     );
@@ -480,12 +472,12 @@ export class GatewayHost {
     const { router, changes, questions, waits, blocked } = this.parts;
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
     const transactions = this.parts.submitter.pendingCount + this.parts.tasks.count;
-    const queries = this.parts.diagnostics.queries.count + this.parts.scripts.confirmations.count;
+    const queries = this.parts.queries.count + this.parts.scripts.confirmations.count;
     return inFlight + blocked.count + this.parts.procedures.count + transactions + queries;
   }
 
   private onTable(routing: RoutingTable): void {
-    const { nested, view, router, nearFilters, connections, changes } = this.parts;
+    const { nested, view, router, nearFilters, hotReads, connections, relocations, gatherer, changes } = this.parts;
     this.timers.wake();
     this.onNewTable(routing.table);
     // Logins can be verified only against a table. Commands queued before the first table run now, while the router has
@@ -494,16 +486,7 @@ export class GatewayHost {
       nested.run(this);
       this.parts.clientPause.join();
     }
-    for (const part of [
-      view,
-      router,
-      nearFilters,
-      this.parts.hotReads,
-      connections,
-      this.parts.relocations,
-      this.parts.gatherer,
-    ])
-      part.onTable(routing);
+    for (const part of [view, router, nearFilters, hotReads, connections, relocations, gatherer]) part.onTable(routing);
     this.checkWaitingClients(routing);
     this.pubsub.onTable();
     this.parts.tracking.onTable(routing);

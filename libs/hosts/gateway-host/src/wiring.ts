@@ -15,7 +15,7 @@ import { DecodeError, type Task, waitFor } from '#libs/foundation/kernel';
 import type { Logger } from '#libs/foundation/ports';
 import { ClusterMember, drawIncarnation, eventPublisher, type ClusterMemberHost } from '#libs/hosts/cluster-member';
 import { GatewayAnswers } from '#libs/hosts/script-host';
-import { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { ReplyWriter, RequestScanner, type ScannerLimits } from '#libs/protocol/resp';
 import { subjectsOf } from '#libs/protocol/wire';
 import { ClusterChanges } from './admin/cluster-changes.js';
 import { ClusterQuestions } from './admin/cluster-questions.js';
@@ -44,6 +44,7 @@ import { LuaBudget } from './context/lua-budget.js';
 import { GatewayStatistics } from './context/statistics.js';
 import { Turn } from './context/turn.js';
 import { ClientQueries } from './diagnostics/client-queries.js';
+import { GatewayQueries, type QueryParts } from './diagnostics/gateway-queries.js';
 import { GatewayDiagnostics } from './diagnostics/gateway-diagnostics.js';
 import { ClientConnections } from './dispatch/connections/client-connections.js';
 import { CommandContext } from './dispatch/local/command-context.js';
@@ -86,6 +87,7 @@ import { ClientTransactions } from './transactions/jobs/client-transactions.js';
 import { wireCoordinator } from './transactions/commit/coordinator-wiring.js';
 import type { CrossPartition } from './transactions/commit/cross-partition.js';
 import type { Recovery } from './transactions/commit/recovery.js';
+import type { JobParts } from './transactions/jobs/job-parts.js';
 import { ScriptLinks } from './transactions/jobs/script-links.js';
 import { runSpanning } from './transactions/commit/spanning-operations.js';
 import { Submitter } from './transactions/jobs/submitter.js';
@@ -113,11 +115,9 @@ export interface GatewayInputs extends Pick<GatewayBase, 'ports' | 'options' | '
 }
 
 /** The components that most others depend on. */
-interface Base extends GatewayBase {
+interface Base extends QueryParts {
   readonly events: GatewayEvents;
   readonly answers: GatewayAnswers;
-  readonly scanner: RequestScanner;
-  readonly reply: ReplyWriter;
   readonly nested: NestedCommands;
   readonly localTraces: LocalTraces;
   /** Only in a storage node. */
@@ -209,7 +209,7 @@ function wireBase(inputs: GatewayInputs): Base {
   const turn = new Turn(clock, timers, events.onEndOfTurn);
   const member = createMember(inputs, statistics);
   const localTraces = new LocalTraces();
-  return {
+  const base: Omit<Base, 'queries'> = {
     ...inputs,
     control,
     data,
@@ -235,11 +235,11 @@ function wireBase(inputs: GatewayInputs): Base {
     hasClusterScope: () => options.clientScope === 'cluster' && member.routing !== undefined,
     guard: createGuard(statistics, logger),
   };
+  return { ...base, queries: new GatewayQueries(base) };
 }
 
 function wireDataPath(base: Base): DataPath {
-  const { options, commands, subjects, statistics, turn, member, scanner, stores } = base;
-  const { data, clock, timers, rng, logger } = base;
+  const { options, commands, subjects, statistics, turn, member, data, clock, timers, rng } = base;
   const pubsub: PubSub = new PubSub({
     ...base,
     sessions: () => connections.sessions(),
@@ -250,8 +250,7 @@ function wireDataPath(base: Base): DataPath {
     ...base,
     observe: (store, words, onValue) => base.nested.add(store, words, onValue, { isObserver: true }),
   });
-  const { queries } = diagnostics;
-  const redirects: Redirects = new Redirects({ ...base, queries, sessionOf: (id) => connections.sessionOf(id) });
+  const redirects: Redirects = new Redirects({ ...base, sessionOf: (id) => connections.sessionOf(id) });
   const tracking = new GatewayTracking({ ...base, redirects });
   const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
@@ -292,19 +291,11 @@ function wireDataPath(base: Base): DataPath {
     base.ports.sharedCalls,
   );
   const splitter = new CommandSplitter(router, commands, rng, requestLimits(options));
-  const waits = new ReplicaWaits(router, splitter, clock, options, base.localTraces);
-  const nearFilters = new NearFilters(commands, scanner, router, clock, logger);
+  const waits = new ReplicaWaits({ ...base, router, splitter });
+  const nearFilters = new NearFilters({ ...base, router });
   const hotReads = new HotReads({ ...base, router });
   const connections = new ClientConnections({
-    options,
-    commands,
-    scanner,
-    statistics,
-    turn,
-    clock,
-    timers,
-    logger,
-    stores,
+    ...base,
     budget,
     isSaturated: () => router.isSaturated,
     resendDeferred: (): void => {
@@ -332,39 +323,24 @@ function wireDataPath(base: Base): DataPath {
     samples: diagnostics.advisor.samples,
   });
   const scriptLinks = new ScriptLinks(router);
-  const submitter: Submitter = new Submitter({
-    onScriptDenial: (session, denial) => {
-      const nowMs = Math.floor(clock.wallMs());
-      const client = { username: session.user, clientInfo: clientLine(session, nowMs) };
-      connections.users.log.add({ ...denial, context: 'lua', ...client }, nowMs);
-    },
-    router,
-    near: nearFilters,
-    pubsub,
-    diagnostics,
-    statistics,
-    clock,
-    crossPartition,
-    scriptLinks,
-    turn,
-    timers,
-    splitter,
-  });
+  const onScriptDenial: JobParts['onScriptDenial'] = (session, denial) => {
+    const nowMs = Math.floor(clock.wallMs());
+    const client = { username: session.user, clientInfo: clientLine(session, nowMs) };
+    connections.users.log.add({ ...denial, context: 'lua', ...client }, nowMs);
+  };
+  const shared = { router, splitter, pubsub, diagnostics, crossPartition, scriptLinks };
+  const jobParts = { ...base, ...shared, near: nearFilters, onScriptDenial };
+  const submitter: Submitter = new Submitter(jobParts);
   const transactions: ClientTransactions = new ClientTransactions(router, submitter, budget, base.localTraces);
   return {
+    ...shared,
     submitter,
-    checkedReads: new CheckedReads({ router, statistics: statistics.transactions, splitter, submitter }),
-    scriptLinks,
+    checkedReads: new CheckedReads({ ...jobParts, submitter }),
     transactions,
     recovery,
-    crossPartition,
-    diagnostics,
-    pubsub,
     tracking,
     redirects,
-    router,
     retries,
-    splitter,
     waits,
     nearFilters,
     hotReads,
@@ -376,7 +352,7 @@ function wireDataPath(base: Base): DataPath {
 function wireAdmin(base: Base, dataPath: DataPath): Admin {
   const { crossPartition, submitter, router, nearFilters, pubsub, diagnostics, connections } = dataPath;
   const { ports, options, subjects, statistics, turn, member, routing, stores, localTraces } = base;
-  const { control, data, clock, timers, rng, logger } = base;
+  const { control, data, clock, timers, logger } = base;
   const isConnected = (): boolean => control.status === 'connected' && data.status === 'connected';
   const sentinels = new SentinelGroup({ ...base, silenceMs: MISSED_HEARTBEATS * options.heartbeatMs, isConnected });
   const questions = new ClusterQuestions(base);
@@ -409,7 +385,6 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
   );
   const scripts = new GatewayScripts({
     ...base,
-    queries: diagnostics.queries,
     killAcross: (kind) => crossPartition.kill(kind),
     refusal: () => submitter.refusal,
     change: (requested, onOutcome) => change(requested, onOutcome),
@@ -436,17 +411,14 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
   const nodeStats = new NodeStatsRequests({ ...base, router, reports, isSilent: (nodeId) => view.isSilent(nodeId) });
   diagnostics.advisor.fetchNodes = (done) => nodeStats.fetch(false, (stats) => done(nodeMemoryOf(stats, stores())));
   const changes = new ClusterChanges({
+    ...base,
     durabilityObstacle: () => view.durabilityObstacle(),
     orderedStoreObstacle: () => view.orderedStoreObstacle(base.ports.orderedFault),
     tracing: { telemetry: base.ports.telemetry, localTraces },
     bus: control,
-    clock,
-    timers,
-    rng,
     subject: subjects.change,
     timing: options,
     extensionMs: () => member.extensions.extensionFor([], clock.monotonicMs()),
-    routing,
     requestTable: () => member.requestTable(),
     foreignClusterId: () => view.foreignClusterId(),
   });
@@ -459,12 +431,11 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
       }),
       requester,
     );
-  const scopeRecord = new ScopeRecord({ ...base, users: connections.users, queries: diagnostics.queries, change });
+  const scopeRecord = new ScopeRecord({ ...base, users: connections.users, change });
   const userStorage = new GatewayUserStorage({
+    ...base,
     users: connections.users,
-    options,
     file: source.aclFile,
-    logger,
     change,
     scopeChanges: () => scopeRecord.pending,
     onConfigured: () => {
@@ -494,7 +465,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
 
 function wirePause(base: Base, dataPath: DataPath, scriptCalls: ScriptItems): Pick<Admin, 'pauseGate' | 'clientPause'> {
   const { commands } = base;
-  const { connections, blocked, diagnostics } = dataPath;
+  const { connections, blocked } = dataPath;
   const paths = { ...dataPath, commands, scriptCalls };
   const gate = new PauseGate({
     ...base,
@@ -507,7 +478,7 @@ function wirePause(base: Base, dataPath: DataPath, scriptCalls: ScriptItems): Pi
     },
     hasWritesInFlight: () => hasWritesInFlight(paths),
   });
-  return { pauseGate: gate, clientPause: new ClusterPause({ ...base, gate, queries: diagnostics.queries }) };
+  return { pauseGate: gate, clientPause: new ClusterPause({ ...base, gate }) };
 }
 
 function wireLongRunning(
@@ -521,15 +492,14 @@ function wireLongRunning(
     run: (store, words, onValue) => nested.add(store, words, onValue),
     change,
   });
-  const cursors = new SearchCursors(options.nodeId, clock, diagnostics.queries);
+  const cursors = new SearchCursors(options.nodeId, clock, base.queries);
   const procedures = new Procedures({ ...base, connections, cursors, scripts, change });
   const [restores, keyMigrations] = [new Restores(base), new KeyMigrations(ports)];
   const gate = new RelocationGate({ ...base, router, connections });
-  const relocations = new Relocations({ ...base, gate, queries: diagnostics.queries, change });
+  const relocations = new Relocations({ ...base, gate, change });
   const gatherer = new QueueGatherer({
     ...base,
     advisor: diagnostics.advisor,
-    queries: diagnostics.queries,
     relocations,
     procedureIn: (store) => procedures.own(store, base.commands.byName('store|alter') as CommandRow),
     isRestoring: () =>
@@ -554,53 +524,27 @@ function wireLongRunning(
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
-  const { options, commands: table, scanner, reply, clock } = base;
   const { router, nearFilters, connections, pubsub, diagnostics } = dataPath;
   const context = new CommandContext({
-    clock: base.ports.clock,
-    reply,
-    table,
+    ...base,
     cluster: admin.view,
     settings: admin.settings,
     userStorage: admin.userStorage,
     services: wireServices(base, dataPath, admin, longRunning),
-    options,
     registry: connections,
     procedures: longRunning.procedures,
     pubsub,
     monitors: diagnostics.monitors,
-    rng: base.ports.rng,
   });
-  const { completions } = router;
-  const tracer = new RequestTracer({ ports: base.ports, router, scanner, localTraces: base.localTraces });
+  const tracer = new RequestTracer({ ...base, router });
   const tasks = new TurnTasks(base.turn, (session, error) => connections.closeFailed(session, error));
   const slowTraces = new SlowTraces(base.ports.telemetry, router, base.subjects);
   diagnostics.slow.onSlow = (request) => slowTraces.keep(request);
-  const parts = {
-    table,
-    scanner,
-    reply,
-    context,
-    router,
-    completions,
-    port: base.port,
-    near: nearFilters,
-    hot: dataPath.hotReads,
-    local: new LocalCommands({ context, reply, completions, diagnostics, clock }),
-    splitter: dataPath.splitter,
-    checkedReads: dataPath.checkedReads,
-    blocked: dataPath.blocked,
-    submitter: dataPath.submitter,
-    transactions: dataPath.transactions,
-    tasks,
-    scriptCalls: admin.scriptCalls,
-    statistics: base.statistics,
-    diagnostics,
-    clock,
-    logger: base.logger,
-    tracer,
-  };
-  const order = new PipelineOrder(scanner, admin.pauseGate, longRunning.relocationGate);
+  const localParts = { ...base, ...dataPath, context, completions: router.completions };
+  const local = new LocalCommands(localParts);
+  const { scriptCalls } = admin;
+  const parts = { ...localParts, near: nearFilters, hot: dataPath.hotReads, local, tasks, tracer, scriptCalls };
+  const order = new PipelineOrder(base.scanner, admin.pauseGate, longRunning.relocationGate);
   return { runner: new CommandRunner(parts, order), tracer, context, tasks };
 }
 
@@ -611,8 +555,8 @@ function wireServices(
   { feeds, restores, relocations, keyMigrations }: LongRunning,
 ): GatewayServices {
   const { rng, staleRdbFile, stopProcess } = base.ports;
-  const { queries } = diagnostics;
-  const clients = new ClientQueries({ ...base, queries, connections });
+  const { queries } = base;
+  const clients = new ClientQueries({ ...base, connections });
   const fetchStats = (waitsWhileBusy: boolean, store?: string): Task<NodeStats> => {
     hotReads.reportReads();
     return waitFor((done) => nodeStats.fetch(waitsWhileBusy, done, store));
@@ -696,10 +640,6 @@ function createGuard(statistics: GatewayStatistics, logger: Logger): Base['guard
   };
 }
 
-function requestLimits({ maxValueBytes, maxArguments, maxInlineBytes }: GatewayOptions): {
-  readonly maxBulkBytes: number;
-  readonly maxArguments: number;
-  readonly maxInlineBytes: number;
-} {
+function requestLimits({ maxValueBytes, maxArguments, maxInlineBytes }: GatewayOptions): Partial<ScannerLimits> {
   return { maxBulkBytes: maxValueBytes, maxArguments, maxInlineBytes };
 }

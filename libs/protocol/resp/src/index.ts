@@ -16,4 +16,4 @@ export { parseInt64, parseInteger } from './parse-integer.js';
 export { replyLength } from './reply-length.js';
 export { ReplyReader } from './reply-reader.js';
 export { type ByteRanges, REPLIES, ReplyWriter, type RespVersion } from './reply-writer.js';
-export { DEFAULT_SCANNER_LIMITS, type FoundArguments, RequestScanner } from './request-scanner.js';
+export { DEFAULT_SCANNER_LIMITS, type FoundArguments, RequestScanner, type ScannerLimits } from './request-scanner.js';

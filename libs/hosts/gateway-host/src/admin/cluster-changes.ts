@@ -14,23 +14,20 @@ import {
   type ChangeRequest,
   type ClusterChange,
   type ClusterTable,
-  type RoutingTable,
   needsOrderedStore,
   type StoreDefinition,
 } from '#libs/control/cluster';
 import { hexText, unlessMalformed } from '#libs/foundation/kernel';
 import {
   type Bus,
-  type Clock,
   formatTraceparent,
   type RequestOutcome,
-  type Rng,
   type Span,
   SPANS,
   type Telemetry,
   type TimerHandle,
-  type Timers,
 } from '#libs/foundation/ports';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
 
 /** The limit on requests in progress at one gateway. Further requests are refused. */
@@ -42,18 +39,14 @@ export const ATTEMPT_MS = 2 * NO_QUORUM_AFTER_MS;
 const REQUEST_ID_BYTES = 16;
 const MAY_FOLLOW = 'the outcome is unknown: the change may be made once they have a leader again';
 
-export interface ClusterChangesParts {
+export interface ClusterChangesParts extends Pick<GatewayBase, 'clock' | 'timers' | 'rng' | 'routing'> {
   readonly bus: Bus;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly rng: Rng;
   readonly subject: string;
   readonly tracing?: { readonly telemetry: Telemetry; readonly localTraces: LocalTraces };
   /** The timeout can change at run time. */
   readonly timing: { readonly requestTimeoutMs: number };
   /** The time to add to the timeout, because this process was stalled. */
   extensionMs?(): number;
-  routing(): RoutingTable | undefined;
   requestTable(): void;
   /** Returns why no store can be durable here, which the table does not show. */
   durabilityObstacle?(): string | undefined;

@@ -5,20 +5,16 @@
  */
 import { BLIND_SCOPE, keyScopesOf } from '#libs/commands';
 import { type ClusterChange, isUsed, KEY_SCOPES_PATHS, piecesOfScopes, recordedScopes } from '#libs/control/cluster';
-import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
-import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import type { ChangeCluster } from '../context/gateway-base.js';
+import type { Query, QueryParts } from '../diagnostics/gateway-queries.js';
 import { textAt } from '../diagnostics/rows.js';
 import type { UserConfiguration, UserDirectory } from '../sessions/user-directory.js';
 
 const RETRY_MS = 1_000;
 const TOO_MANY = 'the key patterns of the configured users do not fit the cluster table, so no new value is compressed';
 
-export interface ScopeRecordParts extends Pick<
-  GatewayBase,
-  'commands' | 'routing' | 'timers' | 'lifecycle' | 'logger'
-> {
+export interface ScopeRecordParts extends QueryParts {
   readonly users: UserDirectory;
-  readonly queries: GatewayQueries;
   readonly change: ChangeCluster;
 }
 

@@ -19,19 +19,16 @@ import {
   SUPERSEDED,
   userFault,
 } from '#libs/control/cluster';
-import type { Logger } from '#libs/foundation/ports';
-import type { GatewayOptions } from '../context/options.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { AclFile } from '../context/settings-source.js';
 import { UserConfiguration, type UserDirectory } from '../sessions/user-directory.js';
 
 const NO_ACL_FILE =
   'This instance is not configured to use an ACL file. Name one with aclfile; ACL SETUSER survives restarts without it.';
 
-export interface GatewayUserStorageParts {
+export interface GatewayUserStorageParts extends Pick<GatewayBase, 'options' | 'logger'> {
   readonly users: UserDirectory;
-  readonly options: GatewayOptions;
   readonly file: AclFile | undefined;
-  readonly logger: Logger;
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
   /** The changes that must be made before the configured users are served. */
   scopeChanges(): readonly ClusterChange[];

@@ -1,6 +1,7 @@
 import type { CommandTable } from '#libs/commands';
 import type { ChangeOutcome, ClusterChange, Requester, RoutingTable, TableStore } from '#libs/control/cluster';
 import type { ClusterMember, DeadlineExtensions } from '#libs/hosts/cluster-member';
+import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import type { Subjects } from '#libs/protocol/wire';
 import type { GatewayPorts } from './gateway-ports.js';
 import type { LuaBudget } from './lua-budget.js';
@@ -19,6 +20,10 @@ export interface GatewayBase extends Pick<GatewayPorts, 'control' | 'data' | 'cl
   readonly subjects: Subjects;
   readonly statistics: GatewayStatistics;
   readonly turn: Turn;
+  /** Holds the command that is being dispatched. */
+  readonly scanner: RequestScanner;
+  /** Holds the reply of the gateway command that has ended last. */
+  readonly reply: ReplyWriter;
   readonly lua: LuaBudget;
   readonly member: ClusterMember;
   readonly extensions: DeadlineExtensions;

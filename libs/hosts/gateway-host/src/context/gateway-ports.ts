@@ -41,7 +41,6 @@ export interface GatewayPorts {
   /** The Lua runtime. Without it, the gateway cannot load scripts or libraries. */
   readonly scripts?: Scripts;
   /** Only in a standalone server, whose gateway and storage node must have the same object. */
-  /** Only in a standalone server. */
   readonly gatewayAnswers?: GatewayAnswers | undefined;
   /** Returns the name of Redis's RDB file, while the data folder of a standalone server has it. */
   readonly staleRdbFile?: (() => string | undefined) | undefined;

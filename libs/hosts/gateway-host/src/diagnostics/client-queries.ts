@@ -1,9 +1,8 @@
 /** CLIENT LIST, KILL and UNBLOCK between gateways. The gateway that receives the command has applied the ACL rules. */
 import { type ClientFilter, clientLine, matchesClient, type RemoteClients, type RemoteOutcome } from '#libs/commands';
 import { type Task, waitFor } from '#libs/foundation/kernel';
-import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { GatewayQueries, Query } from './gateway-queries.js';
+import type { Query, QueryParts } from './gateway-queries.js';
 import { numberAt, type Row, textAt } from './rows.js';
 
 /** A longer list of ids does not fit a request. LIST applies it to the result, and KILL sends it in parts. */
@@ -11,8 +10,7 @@ const MAX_SENT_IDS = 1_000;
 /** Programs act on these results, so a busy gateway is not left out. */
 const PATIENT = { waitsWhileBusy: true };
 
-export interface ClientQueriesParts extends GatewayBase {
-  readonly queries: GatewayQueries;
+export interface ClientQueriesParts extends QueryParts {
   readonly connections: { sessions(): Iterable<GatewaySession>; close(session: GatewaySession): void };
 }
 

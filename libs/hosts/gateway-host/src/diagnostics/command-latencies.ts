@@ -1,13 +1,12 @@
 /** Sums the latency histograms of all gateways, for LATENCY HISTOGRAM and INFO latencystats. */
 import type { CommandLatency } from '#libs/commands';
-import type { GatewayBase } from '../context/gateway-base.js';
-import type { GatewayQueries, Query } from './gateway-queries.js';
+import type { Query, QueryParts } from './gateway-queries.js';
 import { pairsFrom, type Row, textAt } from './rows.js';
 
 export class CommandLatencies {
   private readonly queries: Readonly<Record<'all' | 'reset', Query>>;
 
-  constructor({ commands, clock, statistics: { times } }: GatewayBase, queries: GatewayQueries) {
+  constructor({ commands, clock, statistics: { times }, queries }: QueryParts) {
     // A row holds the command's name, then the limit and the count of each bucket.
     const rows = (): Row[] => {
       times.settle(clock.monotonicMs(), true);

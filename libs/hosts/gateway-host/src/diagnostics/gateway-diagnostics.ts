@@ -8,7 +8,6 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import { PlacementAdvisor, type PlacementAdvisorParts } from './advice/placement-advisor.js';
 import { CommandAudit } from './command-audit.js';
 import { CommandLatencies } from './command-latencies.js';
-import { GatewayQueries } from './gateway-queries.js';
 import { HotKeys } from './hot-keys.js';
 import { LatencyEvents } from './latency-events.js';
 import { Monitors } from './monitors.js';
@@ -16,7 +15,6 @@ import { SlowLog } from './slow-log.js';
 import { SlowRequests } from './slow-requests.js';
 
 export class GatewayDiagnostics implements Diagnostics {
-  readonly queries: GatewayQueries;
   readonly slow: SlowRequests;
   readonly monitors: Monitors;
   readonly advisor: PlacementAdvisor;
@@ -29,27 +27,21 @@ export class GatewayDiagnostics implements Diagnostics {
 
   constructor(private readonly parts: PlacementAdvisorParts) {
     this.requests = parts.statistics.requests;
-    this.queries = new GatewayQueries(parts);
-    this.log = new SlowLog(
-      parts.options,
-      parts.clock,
-      this.queries,
-      () => `${parts.options.nodeId} ${parts.member.incarnation}`,
-    );
-    this.events = new LatencyEvents(parts.options, parts.clock, this.queries);
+    this.log = new SlowLog(parts);
+    this.events = new LatencyEvents(parts);
     this.slow = new SlowRequests({ ...parts, log: this.log, events: this.events });
-    this.latencies = new CommandLatencies(parts, this.queries);
-    this.advisor = new PlacementAdvisor(parts, this.queries);
-    this.hot = new HotKeys({ ...parts, samples: this.advisor.samples }, this.queries);
-    this.monitors = new Monitors(parts, this.queries);
+    this.latencies = new CommandLatencies(parts);
+    this.advisor = new PlacementAdvisor(parts);
+    this.hot = new HotKeys({ ...parts, samples: this.advisor.samples });
+    this.monitors = new Monitors(parts);
     this.audit = new CommandAudit(parts);
   }
 
   /** Starts to serve the other gateways. */
   subscribe(): readonly BusSubscription[] {
-    const { data, subjects, options, guard } = this.parts;
+    const { data, subjects, options, queries, guard } = this.parts;
     return [
-      data.subscribe(subjects.diagnostics(options.nodeId), (message) => guard(() => this.queries.onRequest(message))),
+      data.subscribe(subjects.diagnostics(options.nodeId), (message) => guard(() => queries.onRequest(message))),
       data.subscribe(subjects.monitor(options.nodeId), ({ payload }) => guard(() => this.monitors.onLines(payload))),
     ];
   }
@@ -86,7 +78,7 @@ export class GatewayDiagnostics implements Diagnostics {
 
   /** Call this every `intervalMs`. */
   tick(nowMs: number, intervalMs: number): void {
-    this.queries.tick(nowMs);
+    this.parts.queries.tick(nowMs);
     this.slow.shares.tick(nowMs);
     this.events.tick(nowMs, intervalMs);
     this.hot.tick(nowMs);

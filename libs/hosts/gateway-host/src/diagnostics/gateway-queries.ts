@@ -34,6 +34,11 @@ interface PatientRequest {
 export type OnRows = (rows: readonly Row[], unanswered: readonly string[]) => void;
 export type Query = (parameters: Row, done: OnRows) => void;
 
+/** The parts of a component that asks the other gateways. */
+export interface QueryParts extends GatewayBase {
+  readonly queries: GatewayQueries;
+}
+
 export class GatewayQueries {
   /** The number of queries in flight. */
   count = 0;

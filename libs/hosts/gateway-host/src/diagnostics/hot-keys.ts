@@ -15,11 +15,10 @@ import {
 } from '#libs/commands';
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import type { CallReport } from '#libs/hosts/script-host';
-import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { CrossingSamples } from './advice/crossing-samples.js';
 import { POP } from './advice/key-reuse.js';
-import type { GatewayQueries, Query } from './gateway-queries.js';
+import type { Query, QueryParts } from './gateway-queries.js';
 import { HeavyHitters } from './heavy-hitters.js';
 import { numberAt, type Row, textAt } from './rows.js';
 
@@ -35,7 +34,7 @@ const MAX_SAMPLED_KEYS = 16;
 /** An item is the store id, the database and the partition, as one character each, followed by the key. */
 const KEY_AT = 3;
 
-export interface HotKeysParts extends GatewayBase {
+export interface HotKeysParts extends QueryParts {
   readonly samples: Pick<CrossingSamples, 'addCommand' | 'reuse'>;
 }
 
@@ -55,10 +54,8 @@ export class HotKeys {
   private previousSinceMs: number;
   private readonly queries: Readonly<Record<'top' | 'reset', Query>>;
 
-  constructor(
-    private readonly parts: HotKeysParts,
-    queries: GatewayQueries,
-  ) {
+  constructor(private readonly parts: HotKeysParts) {
+    const { queries } = parts;
     this.currentSinceMs = this.previousSinceMs = parts.clock.monotonicMs();
     this.queries = {
       top: queries.define('hotkeys', (parameters) => this.rows(textAt(parameters, 0), numberAt(parameters, 1) === 1)),

@@ -1,8 +1,6 @@
 /** The events of LATENCY: delays of at least `latency-monitor-threshold`, with one sample per event and second. */
 import { LATENCY_EVENTS, type LatencyEvent, type LatencyReset } from '#libs/commands';
-import type { Clock } from '#libs/foundation/ports';
-import type { GatewayOptions } from '../context/options.js';
-import type { GatewayQueries, Query } from './gateway-queries.js';
+import type { Query, QueryParts } from './gateway-queries.js';
 import { numberAt, pairsFrom, type Row, textAt } from './rows.js';
 
 /** As in Redis. */
@@ -23,11 +21,8 @@ export class LatencyEvents {
   /** The longest delay of each event since the last tick. A request is not worth a clock read of its own. */
   private readonly pending = new Map<string, number>();
 
-  constructor(
-    private readonly options: GatewayOptions,
-    private readonly clock: Clock,
-    queries: GatewayQueries,
-  ) {
+  constructor(private readonly parts: QueryParts) {
+    const { queries } = parts;
     this.queries = {
       all: queries.define('latency-events', () => this.rows()),
       reset: queries.define('latency-reset', (names) => {
@@ -40,7 +35,7 @@ export class LatencyEvents {
   }
 
   get thresholdMs(): number {
-    return this.options.latencyEventMs || Infinity;
+    return this.parts.options.latencyEventMs || Infinity;
   }
 
   onRequest(ms: number): void {
@@ -56,7 +51,7 @@ export class LatencyEvents {
   tick(nowMs: number, intervalMs: number): void {
     const lateMs = nowMs - this.tickedAtMs - intervalMs;
     this.tickedAtMs = nowMs;
-    if (lateMs >= this.thresholdMs) this.record(LATENCY_EVENTS.gatewayPrefix + this.options.nodeId, lateMs);
+    if (lateMs >= this.thresholdMs) this.record(LATENCY_EVENTS.gatewayPrefix + this.parts.options.nodeId, lateMs);
     if (this.pending.size > 0) this.recordPending();
   }
 
@@ -80,7 +75,7 @@ export class LatencyEvents {
   }
 
   private record(name: string, ms: number): void {
-    const series = addSample(this.events, name, Math.floor(this.clock.wallMs() / 1000), Math.round(ms));
+    const series = addSample(this.events, name, Math.floor(this.parts.clock.wallMs() / 1000), Math.round(ms));
     keepNewest(series.samples, MAX_SAMPLES);
     keepNewest(this.events, MAX_EVENTS);
   }

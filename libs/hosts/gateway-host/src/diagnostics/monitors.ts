@@ -6,10 +6,9 @@ import { type CommandRow, MONITOR_LIMITS, type Request, shownWords } from '#libs
 import { latin1Bytes } from '#libs/foundation/kernel';
 import type { CallReport } from '#libs/hosts/script-host';
 import { isSubjectToken } from '#libs/protocol/wire';
-import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { clientAddress } from '../sessions/client-address.js';
-import type { GatewayQueries, Query } from './gateway-queries.js';
+import type { Query, QueryParts } from './gateway-queries.js';
 import { monitorLine } from './monitor-line.js';
 import { decodeRows, encodeRows, textAt } from './rows.js';
 
@@ -34,11 +33,8 @@ export class Monitors {
   private shownBytes = 0;
   private dropped = 0;
 
-  constructor(
-    private readonly parts: GatewayBase,
-    queries: GatewayQueries,
-  ) {
-    this.watch = queries.define(
+  constructor(private readonly parts: QueryParts) {
+    this.watch = parts.queries.define(
       'monitor',
       (parameters) => {
         const gatewayId = textAt(parameters, 0);

@@ -5,9 +5,7 @@
  */
 import type { SlowLogEntry } from '#libs/commands';
 import { CLUSTER_LIMITS } from '#libs/control/cluster';
-import type { Clock } from '#libs/foundation/ports';
-import type { GatewayOptions } from '../context/options.js';
-import type { GatewayQueries, Query } from './gateway-queries.js';
+import type { Query, QueryParts } from './gateway-queries.js';
 import { numberAt, type Row, textAt } from './rows.js';
 
 /** Old entries are dropped above this size, whatever `slowlog-max-len` allows. */
@@ -28,13 +26,10 @@ export class SlowLog {
   private readonly counts = new Map<string, number>();
   private readonly queries: Readonly<Record<'get' | 'length' | 'reset', Query>>;
 
-  constructor(
-    private readonly options: GatewayOptions,
-    private readonly clock: Clock,
-    queries: GatewayQueries,
-    /** Names this process, so that a restarted gateway has a count of its own. */
-    runId: () => string,
-  ) {
+  constructor(private readonly parts: QueryParts) {
+    const { queries, options, member } = parts;
+    // This names the process, so that a restarted gateway has a count of its own.
+    const runId = (): string => `${options.nodeId} ${member.incarnation}`;
     this.queries = {
       get: queries.define('slowlog-get', (parameters) => [
         ...(numberAt(parameters, 1) === 1 ? [[COUNT_ROW, runId(), this.added]] : []),
@@ -50,7 +45,7 @@ export class SlowLog {
   }
 
   add({ durationMicros, clientAddress, description, words }: Omit<SlowLogEntry, 'id' | 'atMs'>): void {
-    const wallMs = this.clock.wallMs();
+    const wallMs = this.parts.clock.wallMs();
     this.lastMicros = Math.max(this.lastMicros + 1, Math.floor(wallMs * 1000));
     this.added++;
     const row = [this.lastMicros, Math.floor(wallMs), durationMicros, clientAddress, description, ...words];
@@ -60,7 +55,7 @@ export class SlowLog {
   }
 
   entries(count: number, done: (entries: readonly SlowLogEntry[]) => void): void {
-    const limit = Math.min(count, this.options.slowLogLength);
+    const limit = Math.min(count, this.parts.options.slowLogLength);
     this.queries.get([limit, 1], (rows) => {
       for (const row of rows) if (row[0] === COUNT_ROW) this.addCount(textAt(row, 1), numberAt(row, 2));
       const newest = rows.filter((row) => row[0] !== COUNT_ROW).toSorted(byRecency);
@@ -72,7 +67,7 @@ export class SlowLog {
   length(done: (length: number) => void): void {
     this.queries.length([], (rows) => {
       const total = rows.reduce((sum, row) => sum + numberAt(row, 0), 0);
-      done(Math.min(total, this.options.slowLogLength));
+      done(Math.min(total, this.parts.options.slowLogLength));
     });
   }
 
@@ -97,7 +92,7 @@ export class SlowLog {
   private trim(): number {
     const { rows } = this;
     let dropped = 0;
-    while (rows.length - dropped > this.options.slowLogLength || this.bytes > MAX_LOG_BYTES) {
+    while (rows.length - dropped > this.parts.options.slowLogLength || this.bytes > MAX_LOG_BYTES) {
       this.bytes -= bytesOf(rows[dropped++]);
     }
     if (dropped > 0) rows.splice(0, dropped);

@@ -1,19 +1,18 @@
 import { NO_NODE, type RoutingTable, type StoreDefinition } from '#libs/control/cluster';
 import {
   absentReplyBytes,
-  type CommandTable,
   hasKeys,
   hcFiltercopy,
-  keyIndexes,
+  KeyIndexes,
   type NearFilterFigures,
   NO_NEAR_FILTER,
   type StorageCommand,
 } from '#libs/commands';
 import { KeyHasher } from '#libs/data/engine';
 import { BOUNDS } from '#libs/foundation/kernel';
-import type { Clock, Logger } from '#libs/foundation/ports';
-import { encodeCommand, type RequestScanner } from '#libs/protocol/resp';
+import { encodeCommand } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { NearMemory } from './near-memory.js';
 import { NearStore } from './near-store.js';
@@ -33,7 +32,7 @@ export class NearFilters {
   private readonly memory = new NearMemory();
   /** By command id. */
   private readonly roles: Uint8Array;
-  private keys = new Int32Array(16);
+  private readonly keys = new KeyIndexes();
   private hasher = new KeyHasher(0);
   private hashSeed: number | undefined;
   private routing: RoutingTable | undefined;
@@ -42,15 +41,10 @@ export class NearFilters {
   /** The hits of each store that have already been logged at TRACE. */
   private readonly tracedHits = new Map<number, number>();
 
-  constructor(
-    table: CommandTable,
-    private readonly scanner: RequestScanner,
-    private readonly router: OperationRouter,
-    private readonly clock: Clock,
-    private readonly logger: Logger,
-  ) {
-    this.roles = new Uint8Array(table.maxId + 1);
-    for (const command of table.all()) if (command.route !== 'gateway') this.roles[command.id] = roleOf(command);
+  constructor(private readonly parts: GatewayBase & { readonly router: OperationRouter }) {
+    this.roles = new Uint8Array(parts.commands.maxId + 1);
+    for (const command of parts.commands.all())
+      if (command.route !== 'gateway') this.roles[command.id] = roleOf(command);
   }
 
   /** Whether there is any store that permits copies. */
@@ -155,7 +149,7 @@ export class NearFilters {
     this.lastStepMs = nowMs;
     if (routing === undefined || this.stores.size === 0) return;
     for (const store of this.stores.values()) this.askDue(store, routing, elapsedMs, nowMs);
-    if (this.logger.isEnabled('TRACE', 'GATEWAY')) this.trace(routing);
+    if (this.parts.logger.isEnabled('TRACE', 'GATEWAY')) this.trace(routing);
   }
 
   private askDue(store: NearStore, routing: RoutingTable, elapsedMs: number, nowMs: number): void {
@@ -165,7 +159,7 @@ export class NearFilters {
     for (let i = 0; i < partitionCount && quota > 0; i++) {
       const partition = (cursor + i) % partitionCount;
       if (routing.servingOf[partition] === NO_NODE || !store.isDue(partition, nowMs)) continue;
-      if (!this.memory.mayFetch || this.router.isSaturated || !this.router.hasCapacity(1)) return;
+      if (!this.memory.mayFetch || this.parts.router.isSaturated || !this.parts.router.hasCapacity(1)) return;
       quota--;
       this.cursor = (partition + 1) % partitionCount;
       this.ask(store, partition, routing.epochOf[partition], nowMs);
@@ -174,9 +168,9 @@ export class NearFilters {
 
   /** The request is an ordinary operation, so it is ordered after every earlier write except large ones. */
   private ask(store: NearStore, partition: number, epoch: number, nowMs: number): void {
-    this.router.prepare(hcFiltercopy.id, 0, store.storeId, 0, undefined);
-    this.router.setCommand(encodeCommand(store.ask(partition, epoch, nowMs)));
-    this.router.send(store, partition, partition, nowMs);
+    this.parts.router.prepare(hcFiltercopy.id, 0, store.storeId, 0, undefined);
+    this.parts.router.setCommand(encodeCommand(store.ask(partition, epoch, nowMs)));
+    this.parts.router.send(store, partition, partition, nowMs);
   }
 
   private absentReply(
@@ -186,16 +180,16 @@ export class NearFilters {
     routing: RoutingTable,
   ): Uint8Array | undefined {
     if (consistencyOf(levelFlags) > CONSISTENCY.one) return undefined;
-    const { scanner, hasher } = this;
+    const { scanner } = this.parts;
     const key = command.keys.first;
     const length = scanner.lengths[key];
     const isOneKey = command.keys.isSingleKey || scanner.count === key + 1;
     if (!isOneKey || length > BOUNDS.maxKeyBytes || command.absentReply === undefined) return undefined;
     const partition = routing.partitionOf(store.storeId, scanner.buffer, scanner.offsets[key], length);
-    const hash = hasher.hash(database, scanner.buffer, scanner.offsets[key], length);
-    if (!store.isAbsent(partition, routing.epochOf[partition], hash, hasher.low)) return undefined;
+    const hash = this.hasher.hash(database, scanner.buffer, scanner.offsets[key], length);
+    if (!store.isAbsent(partition, routing.epochOf[partition], hash, this.hasher.low)) return undefined;
     // This reads the clock instead of the turn's time, because the process may have been paused since the turn began.
-    if (!store.isFresh(partition, this.clock.monotonicMs()) || routing.servingOf[partition] === NO_NODE)
+    if (!store.isFresh(partition, this.parts.clock.monotonicMs()) || routing.servingOf[partition] === NO_NODE)
       return undefined;
     store.hits++;
     return absentReplyBytes(command.absentReply, protocol);
@@ -207,20 +201,16 @@ export class NearFilters {
     command: StorageCommand,
     routing: RoutingTable,
   ): void {
-    const { scanner, hasher } = this;
-    let count = keyIndexes(command, scanner, this.keys);
-    if (count > this.keys.length) {
-      this.keys = new Int32Array(count);
-      count = keyIndexes(command, scanner, this.keys);
-    }
+    const { scanner } = this.parts;
+    const count = this.keys.find(command, scanner);
     const isElsewhere = command.crossesDatabases === true;
     for (let i = 0; i < count; i++) {
-      const key = this.keys[i];
+      const key = this.keys.at(i);
       const partition = routing.partitionOf(store.storeId, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
       if (isElsewhere) store.noteAny(partition);
       else {
-        const hash = hasher.hash(database, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
-        store.note(partition, hash, hasher.low);
+        const hash = this.hasher.hash(database, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
+        store.note(partition, hash, this.hasher.low);
       }
     }
   }
@@ -232,7 +222,7 @@ export class NearFilters {
       if (store === undefined || hits === 0) continue;
       this.tracedHits.set(id, store.hits);
       const details = { store: name, hits, copies: store.copyCount };
-      this.logger.log('TRACE', 'GATEWAY', `copies of the filter of store '${name}' answered`, { details });
+      this.parts.logger.log('TRACE', 'GATEWAY', `copies of the filter of store '${name}' answered`, { details });
     }
   }
 }

@@ -206,7 +206,7 @@ describe('CLIENT PAUSE across gateways', () => {
 
   it('holds the first write of a new gateway only briefly if another gateway does not reply', () => {
     const { cluster } = rigOf('cluster');
-    cluster.gateways.get('g2')!['parts'].diagnostics.queries.onRequest = () => undefined;
+    cluster.gateways.get('g2')!['parts'].queries.onRequest = () => undefined;
     const gateway = cluster.addGateway('g3', { maxLoadingMs: 0 });
     for (let ms = 0; gateway.routing === undefined && ms < 3_000; ms++) cluster.advance(1);
     const writer = cluster.client('g3');

@@ -5,8 +5,7 @@
 import type { PauseControl, PauseMode } from '#libs/commands';
 import { isReachable } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
-import type { GatewayBase } from '../context/gateway-base.js';
-import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import type { Query, QueryParts } from '../diagnostics/gateway-queries.js';
 import { numberAt, type Row, textAt } from '../diagnostics/rows.js';
 import type { PauseGate } from './pause-gate.js';
 import { modeAt, type PauseState, supersedes } from './pause-state.js';
@@ -28,9 +27,8 @@ const CELLS = { sender: 0, version: 1, origin: 2, mode: 3, leftMs: 4, isSettling
 
 type OnDone = (error: string | undefined) => void;
 
-export interface ClusterPauseParts extends GatewayBase {
+export interface ClusterPauseParts extends QueryParts {
   readonly gate: PauseGate;
-  readonly queries: GatewayQueries;
 }
 
 export class ClusterPause implements PauseControl {

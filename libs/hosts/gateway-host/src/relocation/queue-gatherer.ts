@@ -13,7 +13,6 @@ import {
 } from '#libs/control/cluster';
 import { backoffMs, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
-import type { GatewayBase } from '../context/gateway-base.js';
 import { placementOf } from '../diagnostics/advice/crossing-samples.js';
 import type { PlacementAdvisor } from '../diagnostics/advice/placement-advisor.js';
 import { bytesText, type Traffic, validPrefix } from '../diagnostics/advice/prefix-choice.js';
@@ -24,7 +23,7 @@ import {
   overlaps,
   REFUSALS,
 } from '../diagnostics/advice/queue-choice.js';
-import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import type { Query, QueryParts } from '../diagnostics/gateway-queries.js';
 import { NotChanged, PAUSE_COST, type Relocations } from './relocations.js';
 
 /** A review follows once keys were reused in this many different seconds, so a single burst starts none. */
@@ -39,9 +38,8 @@ const MAX_MEASUREMENTS = 8;
 /** Compression keeps a growing store just below this, and eviction keeps a full one above it. */
 const SHORT_MEMORY_SHARE = 0.88;
 
-export interface QueueGathererParts extends GatewayBase {
+export interface QueueGathererParts extends QueryParts {
   readonly advisor: PlacementAdvisor;
-  readonly queries: GatewayQueries;
   readonly relocations: Relocations;
   /** Returns a procedure of the gateway's own in a store. */
   procedureIn(store: TableStore): Procedure;

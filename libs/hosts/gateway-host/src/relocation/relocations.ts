@@ -24,8 +24,8 @@ import {
 } from '#libs/control/cluster';
 import { allTasks, backoffMs, errorCodeOf, latin1Bytes, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
-import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
-import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import type { ChangeCluster } from '../context/gateway-base.js';
+import type { Query, QueryParts } from '../diagnostics/gateway-queries.js';
 import { numberAt } from '../diagnostics/rows.js';
 import { MAX_AUTOMATIC_PAUSE_MS, REFUSALS } from '../diagnostics/advice/queue-choice.js';
 import type { RelocationGate } from './relocation-gate.js';
@@ -65,9 +65,8 @@ export class NotChanged extends RespError {
   }
 }
 
-export interface RelocationsParts extends GatewayBase {
+export interface RelocationsParts extends QueryParts {
   readonly gate: RelocationGate;
-  readonly queries: GatewayQueries;
   readonly change: ChangeCluster;
 }
 

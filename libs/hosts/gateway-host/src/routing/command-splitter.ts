@@ -13,7 +13,7 @@ import {
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import { assert, CURSOR_PREFIX_SPAN, errorText } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
-import { parseInteger, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { parseInteger, ReplyWriter, RequestScanner, type ScannerLimits } from '#libs/protocol/resp';
 import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { PartitionSet } from '../sessions/partition-set.js';
@@ -60,7 +60,7 @@ export class CommandSplitter {
     private readonly router: OperationRouter,
     private readonly table: CommandTable,
     private readonly rng: Rng,
-    limits: { readonly maxBulkBytes: number; readonly maxArguments: number },
+    limits: Partial<ScannerLimits>,
   ) {
     this.keptScanner = new RequestScanner(limits);
   }

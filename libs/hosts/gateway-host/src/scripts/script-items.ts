@@ -15,7 +15,7 @@ import type { ScriptItem } from '#libs/protocol/wire';
 import type { GatewayPorts } from '../context/gateway-ports.js';
 import { identityOf } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { ScriptCalls, ScriptContext, ScriptFetch, ScriptLookup } from '../transactions/jobs/script-calls.js';
+import type { ItemContext } from '../sessions/session-transaction.js';
 import type { GatewayScripts } from './gateway-scripts.js';
 import { type CachedScript, SHA_CHARS, UNCONFINED } from './script-cache.js';
 
@@ -23,7 +23,13 @@ const NO_SCRIPT = 'NOSCRIPT No matching script. Please use EVAL.';
 const NO_FUNCTION = 'ERR Function not found';
 const DECLARES_WRITES = 'ERR Can not execute a script with write flag using *_ro command.';
 
-export class ScriptItems implements ScriptCalls {
+/** The item for a script call, or the text of an error. */
+export type ScriptLookup = ScriptItem | string;
+
+/** Fetches or compiles a script that this gateway does not have. Calls back exactly once, with a function that builds the item. */
+export type ScriptFetch = (done: (build: () => ScriptLookup) => void) => void;
+
+export class ScriptItems {
   /** The calls that wait for their code. */
   fetchCount = 0;
   private readonly encoder = new ScriptCallEncoder();
@@ -33,11 +39,12 @@ export class ScriptItems implements ScriptCalls {
     private readonly ports: GatewayPorts,
   ) {}
 
+  /** The request is valid during the call only. Inside MULTI, `context` can differ from the session's current values. */
   toItem(
     session: GatewaySession,
     command: CommandRow,
     request: Request,
-    context: ScriptContext,
+    context: ItemContext,
   ): ScriptLookup | ScriptFetch {
     assert(isScriptCall(command), 'only a script call becomes a script item');
     const keyCount = keyCountOf(command, request);
@@ -59,6 +66,7 @@ export class ScriptItems implements ScriptCalls {
     return this.bySource(call, senderOf(session));
   }
 
+  /** Frees the memory of an item, which nothing may read afterwards. Calling this is optional. */
   release(item: ScriptItem): void {
     this.encoder.release(item);
   }

@@ -4,12 +4,10 @@
  */
 import type { ScriptKind } from '#libs/foundation/ports';
 import { requestKill } from '#libs/hosts/cluster-member';
-import type { GatewayBase } from '../context/gateway-base.js';
-import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import type { Query, QueryParts } from '../diagnostics/gateway-queries.js';
 import { textAt } from '../diagnostics/rows.js';
 
-export interface ScriptKillerParts extends GatewayBase {
-  readonly queries: GatewayQueries;
+export interface ScriptKillerParts extends QueryParts {
   /** Stops this gateway's scripts across partitions. Returns whether there were any. */
   killAcross(kind: ScriptKind): boolean;
 }

@@ -2,16 +2,14 @@
  * Waits until every gateway that is up has a given version of the cluster table. A gateway that does not reply is asked
  * again until the coordinators have marked it as down.
  */
-import type { GatewayBase } from '../context/gateway-base.js';
-import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import type { Query, QueryParts } from '../diagnostics/gateway-queries.js';
 import { numberAt, textAt } from '../diagnostics/rows.js';
 
 /** Longer than it takes the coordinators to mark a silent gateway as down. */
 const MAX_WAIT_MS = 5_000;
 const RETRY_MS = 10;
 
-export interface TableConfirmationsParts extends GatewayBase {
-  readonly queries: GatewayQueries;
+export interface TableConfirmationsParts extends QueryParts {
   tableVersion(): number;
 }
 

@@ -23,6 +23,13 @@ interface QueueOwner {
   readonly abortsOnError: boolean;
 }
 
+/** The database and the protocol in which an item runs. */
+export type ItemContext = Pick<CommandItem, 'database' | 'isResp3'>;
+
+export function commandItem(command: Uint8Array, { database, isResp3 }: ItemContext, isPlain = false): CommandItem {
+  return { kind: 'command', database, isResp3, command, isPlain };
+}
+
 /** The queue is stored as an `execute` request, so that one of storage commands only can be sent as it is. */
 export class SessionTransaction implements ClientTransaction {
   request = new ExecuteWriter(FIRST_QUEUE_BYTES);
@@ -110,13 +117,8 @@ export class SessionTransaction implements ClientTransaction {
   }
 
   /** Returns a queue of storage commands as items, which are views. */
-  items(database: number, isResp3: boolean): CommandItem[] {
-    return Array.from({ length: this.count }, (_, i) => ({
-      kind: 'command',
-      database,
-      isResp3,
-      command: this.bytesAt(i),
-    }));
+  items(context: ItemContext): CommandItem[] {
+    return Array.from({ length: this.count }, (_, i) => commandItem(this.bytesAt(i), context));
   }
 
   /** Scans a queued request. The result is valid until the next call on any queue. */

@@ -2,8 +2,7 @@
 import type { ClientLocation, ClientSearch } from '#libs/commands';
 import { isReachable } from '#libs/control/cluster';
 import { type Task, waitFor } from '#libs/foundation/kernel';
-import type { GatewayBase } from '../context/gateway-base.js';
-import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import type { Query, QueryParts } from '../diagnostics/gateway-queries.js';
 import { numberAt, textAt } from '../diagnostics/rows.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { pushInvalidation } from './invalidation-message.js';
@@ -11,8 +10,7 @@ import { RedirectReceiver } from './redirect-receiver.js';
 import { RedirectStream } from './redirect-stream.js';
 import type { RedirectTarget, TrackingClient } from './tracking-client.js';
 
-export interface RedirectsParts extends GatewayBase {
-  readonly queries: GatewayQueries;
+export interface RedirectsParts extends QueryParts {
   /** Returns the open connection with this id. */
   sessionOf(id: number): GatewaySession | undefined;
 }

@@ -4,8 +4,7 @@ import { CLUSTER_LIMITS, ownPrefixes, type TableStore, togetherCommand } from '#
 import { startTask, type Task, utf8Bytes, waitFor } from '#libs/foundation/kernel';
 import { fieldsOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
-import type { GatewayBase } from '../../context/gateway-base.js';
-import type { GatewayQueries } from '../gateway-queries.js';
+import type { QueryParts } from '../gateway-queries.js';
 import { CrossingSamples, placementOf } from './crossing-samples.js';
 import {
   candidatesOf,
@@ -25,7 +24,7 @@ const SIZE_LIFETIME_MS = 300_000;
 const MAX_MEASURED_PREFIXES = 6;
 const NO_KEYS: KeysSize = { keys: 0, bytes: 0, diskBytes: 0 };
 
-export interface PlacementAdvisorParts extends GatewayBase {
+export interface PlacementAdvisorParts extends QueryParts {
   /** Runs a command that statistics do not count as a client's. */
   observe(store: string, words: Words, onValue: (value: RespValue) => void): void;
 }
@@ -43,11 +42,8 @@ export class PlacementAdvisor {
   private readonly waiting: ((advice: readonly PlacementAdvice[]) => void)[] = [];
   private windowSinceMs: number;
 
-  constructor(
-    private readonly parts: PlacementAdvisorParts,
-    queries: GatewayQueries,
-  ) {
-    this.samples = new CrossingSamples(queries);
+  constructor(private readonly parts: PlacementAdvisorParts) {
+    this.samples = new CrossingSamples(parts.queries);
     this.windowSinceMs = parts.clock.monotonicMs();
   }
 

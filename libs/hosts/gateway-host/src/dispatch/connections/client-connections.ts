@@ -1,25 +1,21 @@
-import type { CommandDirectory } from '#libs/commands';
 import {
   overrideAdvice,
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   hasGatewayLogin,
   type RoutingTable,
-  type TableStore,
 } from '#libs/control/cluster';
 import { BufferPool, BOUNDS, NO_BYTES, registeredView, registerInput } from '#libs/foundation/kernel';
-import type { ClientSocket, Clock, Logger, Timers } from '#libs/foundation/ports';
-import { feed, type RequestScanner } from '#libs/protocol/resp';
+import type { ClientSocket } from '#libs/foundation/ports';
+import { feed } from '#libs/protocol/resp';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import type { ClientRegistry } from '../local/command-context.js';
 import type { CommandRunner } from '../running/command-runner.js';
 import { GatewaySession, type SessionEvents } from '../../sessions/gateway-session.js';
 import { WAITS } from '../../sessions/schedule.js';
 import { hasOtherChannels } from '../../sessions/session-subscriptions.js';
-import type { GatewayOptions } from '../../context/options.js';
 import type { OutputBudget } from '../../sessions/output-budget.js';
 import { OutputLimits } from '../../sessions/output-limits.js';
-import type { GatewayStatistics } from '../../context/statistics.js';
-import type { Turn } from '../../context/turn.js';
 import { UserDirectory } from '../../sessions/user-directory.js';
 import { hasNoUser } from '../nested/internal-client.js';
 import { PartialOutputs } from './partial-outputs.js';
@@ -35,17 +31,8 @@ const DEFAULT_STORE = { name: DEFAULT_STORE_NAME, id: DEFAULT_STORE_ID };
 const PORT_LOCKED =
   'the cluster port refuses the user "default", because the gateways need a login: give this node their security settings';
 
-export interface ClientConnectionsParts {
-  readonly options: GatewayOptions;
-  readonly commands: CommandDirectory;
-  readonly scanner: RequestScanner;
-  readonly statistics: GatewayStatistics;
-  readonly turn: Turn;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
+export interface ClientConnectionsParts extends GatewayBase {
   readonly budget: OutputBudget;
-  stores(): readonly TableStore[];
   /** Whether too many operations are in flight to read from clients. */
   isSaturated(): boolean;
   /** Sends the deferred operations whose clients have room for the replies, and the transactions whose turn has come. */
@@ -135,7 +122,7 @@ export class ClientConnections implements ClientRegistry {
       if (hasNoUser(session.socket)) continue;
       const permissions = this.users.permissionsOf(session.user);
       if (session.authenticated) session.permissions = permissions;
-      else session.logIn(permissions, this.stores());
+      else session.logIn(permissions, this.parts.stores());
       const isRefused = checksLogins && session.login !== undefined && !this.users.admits(session.login);
       if (isRefused) this.close(session);
       else if (session.authenticated && !this.users.has(session.user)) this.dismiss(session);
@@ -157,10 +144,6 @@ export class ClientConnections implements ClientRegistry {
     else this.close(session);
   }
 
-  stores(): readonly TableStore[] {
-    return this.parts.stores();
-  }
-
   sessions(): Iterable<GatewaySession> {
     return this.open.values();
   }
@@ -172,7 +155,7 @@ export class ClientConnections implements ClientRegistry {
   connect(socket: ClientSocket): GatewaySession {
     const { statistics } = this.parts;
     const session = this.create(socket);
-    session.logIn(this.users.permissionsOf(session.user), this.stores());
+    session.logIn(this.users.permissionsOf(session.user), this.parts.stores());
     this.open.set(session.id, session);
     statistics.connectionsOpened++;
     statistics.connectionsOpen++;

@@ -25,12 +25,11 @@ import {
 } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
 import type { Task } from '#libs/foundation/kernel';
-import type { Clock, Rng } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import type { Monitors } from '../../diagnostics/monitors.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import { hasOtherChannels } from '../../sessions/session-subscriptions.js';
-import type { GatewayOptions } from '../../context/options.js';
 import { ClientChannels } from '../../pubsub/client-channels.js';
 import type { PubSub } from '../../pubsub/pubsub.js';
 import { hasNoUser, InternalClient, isConnection } from '../nested/internal-client.js';
@@ -41,27 +40,21 @@ import type { Procedures } from '../nested/procedures.js';
 export interface ClientRegistry {
   sessions(): Iterable<GatewaySession>;
   close(session: GatewaySession): void;
-  stores(): readonly TableStore[];
   readonly users: UserDirectory;
 }
 
 /** Starts a command's procedure. `finish` receives the function that writes the reply. */
 export type Deferred = (finish: (write: WriteReply, hasWritten: boolean) => void) => void;
 
-export interface CommandContextParts {
-  readonly reply: ReplyWriter;
-  readonly table: CommandTable;
+export interface CommandContextParts extends GatewayBase {
   readonly cluster: ClusterView;
   readonly settings: RuntimeSettings;
   readonly userStorage: UserStorage;
   readonly services: GatewayServices;
-  readonly options: GatewayOptions;
   readonly registry: ClientRegistry;
   readonly procedures: Procedures;
   readonly pubsub: PubSub;
   readonly monitors: Monitors;
-  readonly rng: Rng;
-  readonly clock: Clock;
 }
 
 /** The context of commands that the gateway answers itself. One object is reused for all; see {@link bind}. */
@@ -82,7 +75,7 @@ export class CommandContext implements GatewayContext<ServiceName> {
 
   constructor(private readonly parts: CommandContextParts) {
     this.reply = parts.reply;
-    this.table = parts.table;
+    this.table = parts.commands;
     this.cluster = parts.cluster;
     this.settings = parts.settings;
     this.services = parts.services;
@@ -172,7 +165,7 @@ export class CommandContext implements GatewayContext<ServiceName> {
 
   stores(): readonly TableStore[] {
     const { permissions } = this.session;
-    const stores = this.registry.stores();
+    const stores = this.parts.stores();
     return permissions === undefined ? stores : stores.filter(({ name }) => permissions.allowsStore(name));
   }
 
@@ -226,7 +219,7 @@ export class CommandContext implements GatewayContext<ServiceName> {
   }
 
   selectStore(name: string): boolean {
-    const found = this.registry.stores().find((store) => store.name === name);
+    const found = this.parts.stores().find((store) => store.name === name);
     if (found === undefined) return false;
     this.session.store = found.name;
     this.session.storeId = found.id;
@@ -250,7 +243,7 @@ export class CommandContext implements GatewayContext<ServiceName> {
     }
     session.login = login;
     session.actsFor = undefined;
-    session.logIn(users.permissionsOf(user), this.registry.stores());
+    session.logIn(users.permissionsOf(user), this.parts.stores());
     if (hasOtherChannels(session)) {
       this.parts.pubsub.unsubscribeAll(session);
       this.closeClient(session.id);
@@ -290,6 +283,6 @@ export class CommandContext implements GatewayContext<ServiceName> {
     session.consistency = undefined;
     session.replyMode = 'on';
     session.hasNamedStore = false;
-    session.logIn(this.registry.users.permissionsOf(DEFAULT_USER), this.registry.stores());
+    session.logIn(this.registry.users.permissionsOf(DEFAULT_USER), this.parts.stores());
   }
 }

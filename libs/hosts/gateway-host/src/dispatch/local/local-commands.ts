@@ -1,7 +1,7 @@
 /** Runs the commands that the gateway answers itself, whether a client has sent them or EXEC has dequeued them. */
 import { type Command, wrongArityText } from '#libs/commands';
-import type { Clock } from '#libs/foundation/ports';
-import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import type { RequestScanner } from '#libs/protocol/resp';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import { errorWord } from '../../context/error-word.js';
 import { auditedCall } from '../../diagnostics/command-audit.js';
 import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
@@ -14,13 +14,10 @@ import type { CommandContext, Deferred } from './command-context.js';
 
 const MINUS = 0x2d;
 
-export interface LocalCommandsParts {
+export interface LocalCommandsParts extends GatewayBase {
   readonly context: CommandContext;
-  /** Holds the reply of the command that has ended last. */
-  readonly reply: ReplyWriter;
   readonly completions: Completions;
   readonly diagnostics: GatewayDiagnostics;
-  readonly clock: Clock;
 }
 
 export interface LocalCall {

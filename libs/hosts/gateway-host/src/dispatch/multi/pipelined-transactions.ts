@@ -3,20 +3,12 @@
  * replies to MULTI and the queued commands are owed until EXEC has its reply, and are then written together with that.
  * Any other command, and the end of the input, settles the debt, and the transaction continues on the general path.
  */
-import { arityMatches, type Command, type CommandTable, exec, isQueueableStorage, multi } from '#libs/commands';
+import { arityMatches, type Command, exec, isQueueableStorage, multi } from '#libs/commands';
 import { BOUNDS } from '#libs/foundation/kernel';
-import type { RequestScanner } from '#libs/protocol/resp';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { SessionTransaction } from '../../sessions/session-transaction.js';
 import { acknowledge, MAX_ACKNOWLEDGEMENTS } from './acknowledgements.js';
-import { QueuedTransaction, type QueuedTransactionParts } from './queued-transaction.js';
-import type { RequestTracer } from '../tracing/request-tracer.js';
-
-export interface PipelinedTransactionsParts extends QueuedTransactionParts {
-  readonly table: CommandTable;
-  readonly scanner: RequestScanner;
-  readonly tracer: RequestTracer;
-}
+import { type DispatchParts, QueuedTransaction } from './queued-transaction.js';
 
 export class PipelinedTransactions {
   /** The number of replies that are owed to {@link session}. They have no positions yet. */
@@ -26,9 +18,9 @@ export class PipelinedTransactions {
   /** By command id, 1 for the storage commands that may be queued. */
   private readonly queueable: Uint8Array;
 
-  constructor(private readonly parts: PipelinedTransactionsParts) {
-    this.queueable = new Uint8Array(parts.table.maxId + 1);
-    for (const command of parts.table.all()) this.queueable[command.id] = isQueueableStorage(command) ? 1 : 0;
+  constructor(private readonly parts: DispatchParts) {
+    this.queueable = new Uint8Array(parts.commands.maxId + 1);
+    for (const command of parts.commands.all()) this.queueable[command.id] = isQueueableStorage(command) ? 1 : 0;
   }
 
   /** Takes the next command while replies are owed. Returns false, with those written, if it needs the general path. */

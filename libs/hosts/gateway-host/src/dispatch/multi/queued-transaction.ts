@@ -19,31 +19,26 @@ import {
   wrongArityText,
 } from '#libs/commands';
 import { assert, concatBytes, errorText, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
-import type { Clock } from '#libs/foundation/ports';
 import { encodeRequest, internalMessage } from '#libs/hosts/script-host';
 import { ReplyWriter, type RequestScanner, replyLength } from '#libs/protocol/resp';
 import { type ExecuteWriter, failedItemText, type TransactionItem } from '#libs/protocol/wire';
 import { errorWord } from '../../context/error-word.js';
-import type { GatewayStatistics } from '../../context/statistics.js';
 import type { TransactionOutcome } from '../../context/transaction-statistics.js';
-import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
-import type { Completions } from '../../routing/completions.js';
 import type { OperationRouter } from '../../routing/operation-router.js';
 import { type ClientIdentity, identityOf } from '../../sessions/client-identity.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import { TURN_REPLY_BYTES } from '../../sessions/input-pacing.js';
 import { errorLine } from '../../sessions/reply-sink.js';
-import type { SessionTransaction, SessionWatches } from '../../sessions/session-transaction.js';
+import { commandItem, type SessionTransaction, type SessionWatches } from '../../sessions/session-transaction.js';
 import type { LocalTrace } from '../../tracing/local-traces.js';
 import type { ClientTransactions } from '../../transactions/jobs/client-transactions.js';
 import { Footprint, KEY_TOO_LONG } from '../../sessions/footprint.js';
-import type { ScriptCalls, ScriptLookup } from '../../transactions/jobs/script-calls.js';
+import type { ScriptItems, ScriptLookup } from '../../scripts/script-items.js';
 import type { Submission } from '../../transactions/jobs/submission.js';
 import type { SubmittedRequest } from '../../transactions/jobs/single-item.js';
 import type { Submitter } from '../../transactions/jobs/submitter.js';
 import { acknowledge } from './acknowledgements.js';
-import type { CommandContext } from '../local/command-context.js';
-import type { LocalCommands } from '../local/local-commands.js';
+import type { LocalCommands, LocalCommandsParts } from '../local/local-commands.js';
 import type { RequestTracer } from '../tracing/request-tracer.js';
 import type { TurnTasks } from './turn-tasks.js';
 
@@ -66,20 +61,15 @@ const EXEC_REQUEST = requestOfWords([latin1Bytes('EXEC')]);
 /** Joins the replies of a transaction that needs only one step for that. */
 const JOINED = new ReplyWriter(4_096);
 
-export interface QueuedTransactionParts {
-  readonly router: Pick<OperationRouter, 'routing' | 'options'>;
-  readonly reply: ReplyWriter;
-  readonly context: CommandContext;
+/** The components that every entrance of a command uses. */
+export interface DispatchParts extends LocalCommandsParts {
+  readonly router: OperationRouter;
   readonly local: LocalCommands;
-  readonly completions: Completions;
   readonly submitter: Submitter;
   readonly transactions: ClientTransactions;
-  readonly scriptCalls: ScriptCalls;
+  readonly scriptCalls: ScriptItems;
   readonly tasks: TurnTasks;
-  readonly statistics: GatewayStatistics;
-  readonly diagnostics: GatewayDiagnostics;
   readonly tracer: RequestTracer;
-  readonly clock: Clock;
 }
 
 /** How a queued command gets its reply: from its item, as an error text, or by running on the gateway (undefined). */
@@ -130,7 +120,7 @@ export class QueuedTransaction implements Submission {
   private owed = 0;
 
   constructor(
-    private readonly parts: QueuedTransactionParts,
+    private readonly parts: DispatchParts,
     readonly origin: SubmittedRequest,
     private readonly queue: SessionTransaction,
     private readonly watches: SessionWatches | undefined,
@@ -186,15 +176,11 @@ export class QueuedTransaction implements Submission {
   }
 
   get items(): readonly TransactionItem[] {
-    return (this.knownItems ??= this.queue.items(this.database, this.isResp3));
+    return (this.knownItems ??= this.queue.items(this.context));
   }
 
   private get context(): QueuedContext {
-    return {
-      database: this.database,
-      isResp3: this.isResp3,
-      databases: this.parts.context.settings.databases(),
-    };
+    return { database: this.database, isResp3: this.isResp3, databases: this.parts.context.settings.databases() };
   }
 
   private planAll(): void {
@@ -487,8 +473,4 @@ export class QueuedTransaction implements Submission {
     if (this.hasQueue && this.awaited === 0) transactions.recycle(this.queue);
     this.hasQueue = false;
   }
-}
-
-function commandItem(command: Uint8Array, { database, isResp3 }: QueuedContext): TransactionItem {
-  return { kind: 'command', database, isResp3, command };
 }

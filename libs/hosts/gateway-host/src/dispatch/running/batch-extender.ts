@@ -2,21 +2,10 @@
  * Adds a client's next commands to its command batch without repeating the checks of the client. The previous command of the same
  * input has passed them, and only a command that runs at the gateway, or a reply, could change their outcome.
  */
-import { arityMatches, BY_KEYS, type CommandTable } from '#libs/commands';
+import { arityMatches, BY_KEYS } from '#libs/commands';
 import { BOUNDS } from '#libs/foundation/kernel';
-import type { RequestScanner } from '#libs/protocol/resp';
-import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
-import type { OperationRouter } from '../../routing/operation-router.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
-import type { RequestTracer } from '../tracing/request-tracer.js';
-
-export interface BatchExtenderParts {
-  readonly table: CommandTable;
-  readonly scanner: RequestScanner;
-  readonly router: OperationRouter;
-  readonly diagnostics: GatewayDiagnostics;
-  readonly tracer: RequestTracer;
-}
+import type { DispatchParts } from '../multi/queued-transaction.js';
 
 /** What a command is to a batch: it needs other steps, or it reads or writes one key. */
 const KINDS = { other: 0, read: 1, write: 2 } as const;
@@ -29,9 +18,9 @@ export class BatchExtender {
   /** False if a write would need an author, and the batch has none. */
   private takesWrites = true;
 
-  constructor(private readonly parts: BatchExtenderParts) {
-    this.kinds = new Uint8Array(parts.table.maxId + 1);
-    for (const command of parts.table.all()) {
+  constructor(private readonly parts: DispatchParts) {
+    this.kinds = new Uint8Array(parts.commands.maxId + 1);
+    for (const command of parts.commands.all()) {
       if (command.route !== 'key' || !command.keys.isSingleKey || command.blocking !== undefined) continue;
       if (command.order !== BY_KEYS) continue;
       this.kinds[command.id] = command.flags.includes('write') ? KINDS.write : KINDS.read;
@@ -53,8 +42,8 @@ export class BatchExtender {
   /** Returns false, with nothing done, if the scanner's command needs all steps. */
   extend(session: GatewaySession, turnMs: number): boolean {
     if (this.left <= 0) return false;
-    const { table, scanner, router, diagnostics, tracer } = this.parts;
-    const command = table.lookup(scanner);
+    const { commands, scanner, router, diagnostics, tracer } = this.parts;
+    const command = commands.lookup(scanner);
     if (command === undefined || command.route === 'gateway') return false;
     const kind = this.kinds[command.id];
     if (kind === KINDS.other || !arityMatches(command, scanner.count) || !session.permits(command, scanner))

@@ -4,7 +4,6 @@ import {
   BY_KEYS,
   type Command,
   type CommandOrder,
-  type CommandTable,
   consistency,
   exec,
   isForListeners,
@@ -23,41 +22,31 @@ import {
   wrongArityText,
 } from '#libs/commands';
 import { BOUNDS, DEFAULT_DATABASES, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
-import type { Clock, Logger } from '#libs/foundation/ports';
-import { type ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { RequestScanner } from '#libs/protocol/resp';
 import { OPERATION_FLAGS } from '#libs/protocol/wire';
 import type { BlockedClients, BlockingRequest } from '../../blocking/blocked-clients.js';
 import type { ClusterPort } from '../../cluster-port/cluster-port.js';
-import type { CommandContext } from '../local/command-context.js';
 import type { CommandSplitter } from '../../routing/command-splitter.js';
 import type { CheckedReads } from '../../transactions/jobs/checked-reads.js';
 import { CommandPlan, levelFlagsIn } from '../planning/command-plan.js';
 import { errorWord } from '../../context/error-word.js';
 import { auditedCall } from '../../diagnostics/command-audit.js';
-import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
 import type { HotReads } from '../../hot-reads/hot-reads.js';
 import type { NearFilters } from '../../near-filter/near-filters.js';
 import { underOnePlacement } from '../../relocation/one-placement.js';
-import type { Completions } from '../../routing/completions.js';
 import { NO_STORE_ID } from '../../sessions/client-state.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
-import type { OperationRouter } from '../../routing/operation-router.js';
 import { errorLine, replyError, type ReplySink } from '../../sessions/reply-sink.js';
-import type { GatewayStatistics } from '../../context/statistics.js';
 import { isTracingWrapper, notExplainableText, unwrap } from '../tracing/command-wrappers.js';
-import type { AwaitReply, LocalCommands } from '../local/local-commands.js';
+import type { AwaitReply } from '../local/local-commands.js';
 import type { PipelineOrder } from '../planning/pipeline-order.js';
 import { PipelinedTransactions } from '../multi/pipelined-transactions.js';
-import { execAbortText, QueuedTransaction } from '../multi/queued-transaction.js';
+import { type DispatchParts, execAbortText, QueuedTransaction } from '../multi/queued-transaction.js';
 import type { SessionTransaction } from '../../sessions/session-transaction.js';
-import type { ClientTransactions } from '../../transactions/jobs/client-transactions.js';
 import { KEY_TOO_LONG } from '../../sessions/footprint.js';
-import type { TurnTasks } from '../multi/turn-tasks.js';
-import type { RequestTracer } from '../tracing/request-tracer.js';
 import { BatchExtender } from './batch-extender.js';
-import type { ScriptCalls, ScriptFetch, ScriptLookup } from '../../transactions/jobs/script-calls.js';
+import type { ScriptFetch, ScriptLookup } from '../../scripts/script-items.js';
 import type { SubmittedCall, SubmittedRequest } from '../../transactions/jobs/single-item.js';
-import type { Submitter } from '../../transactions/jobs/submitter.js';
 import { withVisibleKeys } from './visible-keys.js';
 
 /** Redis closes a connection that sends one of these, because it is an HTTP request. */
@@ -69,29 +58,13 @@ const EARLIER_ERRORS = 'EXECABORT Transaction discarded because of previous erro
 const QUEUED = latin1Bytes('+QUEUED\r\n');
 const NESTED_LEVEL = 'ERR CONSISTENCY: a command has one level';
 
-export interface CommandRunnerParts {
-  readonly table: CommandTable;
-  readonly scanner: RequestScanner;
-  readonly reply: ReplyWriter;
-  readonly context: CommandContext;
-  readonly router: OperationRouter;
+export interface CommandRunnerParts extends DispatchParts {
   readonly port: ClusterPort | undefined;
   readonly near: NearFilters;
   readonly hot: HotReads;
-  readonly local: LocalCommands;
-  readonly completions: Completions;
   readonly splitter: CommandSplitter;
   readonly checkedReads: CheckedReads;
   readonly blocked: BlockedClients;
-  readonly submitter: Submitter;
-  readonly transactions: ClientTransactions;
-  readonly tasks: TurnTasks;
-  readonly scriptCalls: ScriptCalls;
-  readonly statistics: GatewayStatistics;
-  readonly diagnostics: GatewayDiagnostics;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly tracer: RequestTracer;
 }
 
 export class CommandRunner {
@@ -105,7 +78,7 @@ export class CommandRunner {
     private readonly parts: CommandRunnerParts,
     private readonly order: PipelineOrder,
   ) {
-    this.plan = new CommandPlan(parts.table, parts.scanner, parts.router);
+    this.plan = new CommandPlan(parts.commands, parts.scanner, parts.router);
     this.extender = new BatchExtender(parts);
     this.pipelined = new PipelinedTransactions(parts);
   }
@@ -134,7 +107,7 @@ export class CommandRunner {
    * `wallMs` are the monotonic and the wall-clock time of the turn.
    */
   run(session: GatewaySession, turnMs: number, wallMs: number): boolean {
-    const command = this.parts.table.lookup(this.parts.scanner);
+    const command = this.parts.commands.lookup(this.parts.scanner);
     this.extender.close();
     if (this.pipelined.owed > 0 && this.pipelined.take(session, this.order.isGated ? undefined : command, turnMs)) {
       session.countCommand((command as Command).name);
@@ -310,7 +283,7 @@ export class CommandRunner {
     this.parts.diagnostics.countCall(session, wrapper);
     tracer.caller = inner;
     try {
-      this.start(session, this.parts.table.lookup(scanner), turnMs, wallMs, true);
+      this.start(session, this.parts.commands.lookup(scanner), turnMs, wallMs, true);
     } finally {
       tracer.caller = outer;
     }
@@ -318,11 +291,11 @@ export class CommandRunner {
 
   /** Runs the command inside CONSISTENCY at the given level. */
   private runAtLevel(session: GatewaySession, turnMs: number, wallMs: number): void {
-    const { scanner, table } = this.parts;
+    const { scanner, commands } = this.parts;
     const levelFlags = levelFlagsIn(scanner);
     if (levelFlags === undefined) return this.refuse(session, unknownLevelText(scanner, 1), consistency);
     scanner.dropArguments(2);
-    const inner = table.lookup(scanner);
+    const inner = commands.lookup(scanner);
     if (inner === consistency) return this.refuse(session, NESTED_LEVEL, consistency);
     this.parts.diagnostics.countCall(session, consistency);
     session.levelFlags = levelFlags;
@@ -332,11 +305,11 @@ export class CommandRunner {
 
   /** A web page can make a browser send commands as HTTP headers, so such a connection is closed, as in Redis. */
   private refuseUnknown(session: GatewaySession): void {
-    const { scanner, table, logger } = this.parts;
+    const { scanner, commands, logger } = this.parts;
     const [offset] = scanner.offsets;
     const [length] = scanner.lengths;
     const isHttp = HTTP_WORDS.some((word) => equalsIgnoreCase(scanner.buffer, offset, length, word));
-    if (!isHttp) return this.refuse(session, unknownCommandText(table, scanner), undefined);
+    if (!isHttp) return this.refuse(session, unknownCommandText(commands, scanner), undefined);
     logger.log(
       'WARN',
       'RESP_SERVER',

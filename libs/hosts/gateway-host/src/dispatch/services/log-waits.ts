@@ -9,7 +9,7 @@ import { allTasks, BOUNDS, errorText, latin1Bytes, type Task, waitFor } from '#l
 import type { LoggingNodes } from '../../admin/storage-reports.js';
 import type { GatewayBase } from '../../context/gateway-base.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
-import type { OnReached, ReplicaWaits } from './replica-waits.js';
+import type { ReplicaWaits } from './replica-waits.js';
 
 const RETRY_MS = 100;
 const NO_LOG = 'ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.';
@@ -55,15 +55,12 @@ export class LogWaits {
     for (; ; procedure.check()) {
       if (wanted.local > 0 && (logging() === 'none' || logging() === 'some')) return NO_LOG;
       const before = routing();
-      const [reached, unblocked] = yield* waitFor<Parameters<OnReached>>((done) =>
-        waits.begin(
-          session,
-          wanted.replicas,
-          leftMs(),
-          (...result) => done(result),
-          wanted.replicas === 0 ? undefined : [],
-        ),
-      );
+      const request = {
+        replicas: wanted.replicas,
+        timeoutMs: leftMs(),
+        ignored: wanted.replicas === 0 ? undefined : [],
+      };
+      const [reached, unblocked] = yield* waits.reach(session, request);
       if (reached < wanted.replicas || unblocked !== undefined) interrupt(unblocked);
       session.wait = { isWaiting: true, interrupt };
       const possible = Math.min(reached, wanted.replicas);
@@ -72,17 +69,9 @@ export class LogWaits {
         const current = routing() as RoutingTable;
         const ignored = synced.failed;
         if (ignored.length > 0 || current !== before) {
-          const [others] = yield* waitFor<Parameters<OnReached>>((done) => {
-            waits.begin(
-              session,
-              possible,
-              Math.min(leftMs(), options.requestTimeoutMs / 2),
-              (...result) => done(result),
-              ignored,
-            );
-            // This wait is short, and CLIENT UNBLOCK must end the whole command.
-            session.wait = { isWaiting: true, interrupt };
-          });
+          const shortMs = Math.min(leftMs(), options.requestTimeoutMs / 2);
+          // This wait is short, and CLIENT UNBLOCK must end the whole command.
+          const [others] = yield* waits.reach(session, { replicas: possible, timeoutMs: shortMs, ignored, interrupt });
           session.wait = { isWaiting: true, interrupt };
           if (others > synced.replicas) synced = yield* this.sync(session, others, current, ignored);
         }

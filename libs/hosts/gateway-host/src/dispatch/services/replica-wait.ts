@@ -18,6 +18,8 @@ export class ReplicaWait implements ReplySink {
   trace: LocalTrace | undefined;
   /** The ids of the nodes that do not count. */
   ignored: readonly string[] = [];
+  /** Set if CLIENT UNBLOCK has asked for an error reply. */
+  error: string | undefined;
   private missing = 0;
 
   constructor(
@@ -27,13 +29,18 @@ export class ReplicaWait implements ReplySink {
     public deadlineMs: number,
     /** WAIT is part of its client's flow, so that it cannot overtake a deferred write. */
     readonly flow: ClientFlow,
-    readonly finish: (reached: number) => void,
     private readonly onAnswered: (wait: ReplicaWait) => void,
   ) {}
 
   get isAsking(): boolean {
     return this.missing > 0;
   }
+
+  readonly interrupt = (error?: string): boolean => {
+    this.error = error;
+    this.deadlineMs = 0;
+    return true;
+  };
 
   beginToAsk(nowMs: number): void {
     this.askedAtMs = nowMs;

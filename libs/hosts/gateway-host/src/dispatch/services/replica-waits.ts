@@ -1,37 +1,46 @@
-import { hcAwaitothers, hcAwaitreplicas } from '#libs/commands';
+import { type ClientWait, hcAwaitothers, hcAwaitreplicas } from '#libs/commands';
 import { DEFAULT_STORE_ID } from '#libs/control/cluster';
 import { BOUNDS, type Task, waitFor } from '#libs/foundation/kernel';
-import type { Clock } from '#libs/foundation/ports';
 import { encodeCommand, RespError } from '#libs/protocol/resp';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import type { CommandSplitter } from '../../routing/command-splitter.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { OperationRouter } from '../../routing/operation-router.js';
-import type { GatewayOptions } from '../../context/options.js';
 import { ReplicaWait } from './replica-wait.js';
 import type { PartitionsByStore } from '../../sessions/written-partitions.js';
 import type { LocalTraces } from '../../tracing/local-traces.js';
 
+export interface WaitRequest {
+  readonly replicas: number;
+  readonly timeoutMs: number;
+  /** If this is set, even to an empty list, the wait checks all writes again, and does not count the nodes with these ids. */
+  readonly ignored?: readonly string[] | undefined;
+  /** Takes CLIENT UNBLOCK instead of the wait. */
+  readonly interrupt?: ClientWait['interrupt'];
+}
+
 /** `error` is set if CLIENT UNBLOCK has asked for an error reply. */
-export type OnReached = (reached: number, error?: string) => void;
+type Reached = readonly [replicas: number, error?: string | undefined];
 
 /** The share of the operations in flight that WAIT may use. Further requests are delayed. */
 const SHARE_IN_FLIGHT = 1 / 4;
+
+export interface ReplicaWaitsParts extends GatewayBase {
+  readonly router: OperationRouter;
+  readonly splitter: CommandSplitter;
+  readonly localTraces: LocalTraces;
+}
 
 /**
  * Runs WAIT. It polls the primaries of the client's writes, each time for less than the request timeout, until enough replicas
  * have them or the client's timeout ends. The connection executes nothing meanwhile, as in Redis.
  */
 export class ReplicaWaits {
-  private readonly waits = new Set<ReplicaWait>();
+  /** Each with the function that resumes its command. */
+  private readonly waits = new Map<ReplicaWait, () => void>();
   private asking = 0;
 
-  constructor(
-    private readonly router: OperationRouter,
-    private readonly splitter: CommandSplitter,
-    private readonly clock: Clock,
-    private readonly options: GatewayOptions,
-    private readonly localTraces: LocalTraces,
-  ) {}
+  constructor(private readonly parts: ReplicaWaitsParts) {}
 
   get count(): number {
     return this.waits.size;
@@ -39,55 +48,32 @@ export class ReplicaWaits {
 
   /** Returns the number of replicas, or throws the error that CLIENT UNBLOCK has asked for. */
   *run(session: GatewaySession, replicas: number, timeoutMs: number): Task<number> {
-    const outcome = yield* waitFor<number | string>((done) =>
-      this.begin(session, replicas, timeoutMs, (reached, error) => done(error ?? reached)),
-    );
-    if (typeof outcome === 'string') throw new RespError(outcome);
-    return outcome;
+    const [reached, error] = yield* this.reach(session, { replicas, timeoutMs });
+    if (error !== undefined) throw new RespError(error);
+    return reached;
   }
 
-  /**
-   * Calls `onReached` once with the number of replicas, possibly before it returns. With `ignored`, even if it is empty,
-   * the wait checks all writes again, and does not count the nodes with those ids.
-   */
-  begin(
-    session: GatewaySession,
-    replicas: number,
-    timeoutMs: number,
-    onReached: OnReached,
-    ignored?: readonly string[],
-  ): void {
+  *reach(session: GatewaySession, { replicas, timeoutMs, ignored, interrupt }: WaitRequest): Task<Reached> {
     const written = ignored === undefined ? session.written : undefined;
     const asked = written?.toAsk(replicas) ?? session.written?.all();
-    if (written !== undefined && asked?.size === 0) return onReached(written.settle(Infinity));
-    const nowMs = this.clock.monotonicMs();
-    let error: string | undefined;
-    const wait = new ReplicaWait(
-      this.storesOf(session, asked),
-      replicas,
-      nowMs + Math.min(timeoutMs === 0 ? Infinity : timeoutMs, BOUNDS.maxReplicaWaitMs),
-      session.flow,
-      (reached) => {
-        session.wait = undefined;
-        onReached(written === undefined ? reached : written.settle(reached), error);
-      },
-      (answered) => this.onAnswered(answered),
-    );
-    wait.trace = this.localTraces.current;
+    if (written !== undefined && asked?.size === 0) return [written.settle(Infinity)];
+    const nowMs = this.parts.clock.monotonicMs();
+    const deadlineMs = nowMs + Math.min(timeoutMs === 0 ? Infinity : timeoutMs, BOUNDS.maxReplicaWaitMs);
+    const wait = new ReplicaWait(this.storesOf(session, asked), replicas, deadlineMs, session.flow, this.onAnswered);
+    wait.trace = this.parts.localTraces.current;
     if (ignored !== undefined) wait.ignored = ignored;
-    this.waits.add(wait);
-    const interrupt = (text?: string): boolean => {
-      error = text;
-      wait.deadlineMs = 0;
-      return true;
-    };
-    session.wait = { isWaiting: true, interrupt };
-    this.ask(wait, nowMs);
+    session.wait = { isWaiting: true, interrupt: interrupt ?? wait.interrupt };
+    yield* waitFor((done) => {
+      this.waits.set(wait, done);
+      this.ask(wait, nowMs);
+    });
+    session.wait = undefined;
+    return [written?.settle(wait.reached) ?? wait.reached, wait.error];
   }
 
   /** Repeats the requests that are due. Ends the waits that have timed out, or all if the gateway is stopping. */
   step(nowMs: number, isStopping: boolean): void {
-    for (const wait of this.waits) {
+    for (const wait of this.waits.keys()) {
       if (wait.flow.client.isClosed) this.waits.delete(wait);
       else if (wait.isAsking) continue;
       else if (isStopping || nowMs >= wait.deadlineMs) this.finish(wait);
@@ -97,14 +83,14 @@ export class ReplicaWaits {
 
   /** A connection without writes to an existing store waits for all of its selected store. */
   private storesOf({ storeId }: GatewaySession, asked: PartitionsByStore = new Map()): ReplicaWait['stores'] {
-    const stores = this.router.routing?.table.stores ?? [];
+    const stores = this.parts.routing()?.table.stores ?? [];
     const written = [...asked].filter(([id]) => stores.some((store) => store.id === id));
     return written.length === 0 ? [[storeId, undefined]] : written;
   }
 
   /** WAIT uses separate frames, because a frame takes up its link's credit until all its operations are answered. */
   private ask(wait: ReplicaWait, nowMs: number): void {
-    const { router, splitter, options } = this;
+    const { router, splitter, options } = this.parts;
     const { routing } = router;
     const nodes = routing?.nodes.length ?? 0;
     if (routing === undefined || this.asking * nodes > router.operations.capacity * SHARE_IN_FLIGHT) return;
@@ -130,13 +116,14 @@ export class ReplicaWaits {
     router.flush();
   }
 
-  private onAnswered(wait: ReplicaWait): void {
+  private readonly onAnswered = (wait: ReplicaWait): void => {
     this.asking--;
-    if (wait.reached >= wait.replicas && this.waits.has(wait)) this.finish(wait);
-  }
+    if (wait.reached >= wait.replicas) this.finish(wait);
+  };
 
   private finish(wait: ReplicaWait): void {
+    const resume = this.waits.get(wait);
     this.waits.delete(wait);
-    wait.finish(wait.reached);
+    resume?.();
   }
 }

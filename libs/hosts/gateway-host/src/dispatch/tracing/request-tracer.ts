@@ -2,10 +2,9 @@
 import type { Command } from '#libs/commands';
 import { hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import { type ClientSocket, type Span, spanNameOf, type TraceContext, type Traceparent } from '#libs/foundation/ports';
-import type { RequestScanner } from '#libs/protocol/resp';
 import { encodeRequestContext, type RequestContext, requestNumberOf } from '#libs/protocol/wire';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import { errorWord } from '../../context/error-word.js';
-import type { GatewayPorts } from '../../context/gateway-ports.js';
 import type { OperationRouter } from '../../routing/operation-router.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
@@ -42,10 +41,8 @@ export interface CallerSocket extends ClientSocket {
   caller?: CallerContext;
 }
 
-export interface RequestTracerParts {
-  readonly ports: Pick<GatewayPorts, 'clock' | 'logger' | 'telemetry'>;
+export interface RequestTracerParts extends GatewayBase {
   readonly router: OperationRouter;
-  readonly scanner: RequestScanner;
   readonly localTraces: LocalTraces;
 }
 

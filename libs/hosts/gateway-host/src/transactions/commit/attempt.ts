@@ -1,13 +1,11 @@
 /** One attempt of a transaction across partitions. It has its own id, drafts and script runs, and commits at most once. */
-import type { CommandTable } from '#libs/commands';
 import { isUsed, outOfMemoryText, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { concatBytes, errorText, NO_BYTES } from '#libs/foundation/kernel';
-import type { Clock, Rng, ScriptKind, Timers } from '#libs/foundation/ports';
+import type { ScriptKind } from '#libs/foundation/ports';
 import { KILLED, kindOf, type ExecutionLimits, type ScriptRunner, splitMessages } from '#libs/hosts/script-host';
 import { CONSISTENCY, consistencyOf, type TransactionReply, type WatchItem } from '#libs/protocol/wire';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import { errorWord } from '../../context/error-word.js';
-import type { LuaBudget } from '../../context/lua-budget.js';
-import type { GatewayOptions } from '../../context/options.js';
 import type { CrossingSamples } from '../../diagnostics/advice/crossing-samples.js';
 import type { MessageOrder } from '../../pubsub/message-order.js';
 import { AttemptSample } from './attempt-sample.js';
@@ -46,17 +44,11 @@ const EXPIRED_MEANWHILE: TransactionReply = {
 };
 
 /** The components and state that all attempts of a gateway share. */
-export interface AttemptParts {
-  readonly commands: CommandTable;
-  readonly options: GatewayOptions;
+export interface AttemptParts extends Pick<GatewayBase, 'commands' | 'options' | 'lua' | 'clock' | 'timers' | 'rng'> {
   readonly sender: TransactionSender;
   readonly resolver: Resolver;
   readonly order: MessageOrder;
   readonly scriptRunner: Pick<ScriptRunner, 'run'> | undefined;
-  readonly lua: LuaBudget;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly rng: Rng;
   readonly samples: CrossingSamples;
   /** The replies and recorded calls that all attempts keep, and the memory of their waiting scripts. */
   readonly held: { bytes: number; suspendedBytes: number };

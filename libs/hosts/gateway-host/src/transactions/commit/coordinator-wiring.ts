@@ -20,17 +20,10 @@ export interface CoordinatorInputs extends GatewayBase {
 
 /** Constructs the components that run and recover transactions across partitions. */
 export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: CrossPartition; recovery: Recovery } {
-  const { ports, commands, turn, lua, router, samples } = inputs;
-  const { clock, timers, rng, logger, scripts } = ports;
+  const { ports, commands, logger, router } = inputs;
+  const { scripts } = ports;
   const statistics = inputs.statistics.transactions;
-  const shared = {
-    sender: new TransactionSender(router),
-    options: router.options,
-    clock,
-    timers,
-    turn,
-    order: inputs.pubsub.order,
-  };
+  const shared = { ...inputs, statistics, sender: new TransactionSender(router), order: inputs.pubsub.order };
   const resolver = new Resolver(shared);
   const scriptRunner =
     scripts &&
@@ -44,9 +37,8 @@ export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: Cr
       receivers: stableReceivers(inputs.pubsub),
     });
   const onLongWork = (workingMs: number, nowMs: number): void => inputs.member.reportBusy(hcTx.id, workingMs, nowMs);
-  const parts = { ...shared, commands, router, resolver, scriptRunner, lua, rng, statistics, samples, onLongWork };
   return {
-    crossPartition: new CrossPartition(parts),
+    crossPartition: new CrossPartition({ ...shared, resolver, scriptRunner, onLongWork }),
     recovery: new Recovery({ resolver, statistics, logger, routing: () => router.routing }),
   };
 }

@@ -3,9 +3,8 @@
  * the storage nodes ask for recovery, and therefore safety never depends on these requests arriving.
  */
 import { backoffMs } from '#libs/foundation/kernel';
-import type { Clock, Timers } from '#libs/foundation/ports';
 import { CONSISTENCY, consistencyFlags, type StepRequest, type TransactionReply } from '#libs/protocol/wire';
-import type { GatewayOptions } from '../../context/options.js';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import { isTransient } from '../requests/outcomes.js';
 import type { TransactionFields, TransactionSender } from '../requests/transaction-sender.js';
 
@@ -18,12 +17,8 @@ const FORGET_DELAY_MS = 20;
 /** A failed request is not repeated while this many are pending. */
 const MAX_PENDING_REQUESTS = 16_384;
 
-export interface ResolverParts {
+export interface ResolverParts extends Pick<GatewayBase, 'clock' | 'timers' | 'options' | 'turn'> {
   readonly sender: TransactionSender;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly options: GatewayOptions;
-  readonly turn: { open(): void };
 }
 
 /** One attempt of a transaction. */

@@ -12,15 +12,14 @@ import type { RoutingTable } from '#libs/control/cluster';
 import { BufferPool, copyBytes, NO_BYTES } from '#libs/foundation/kernel';
 import { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { AGE_REQUESTS, type AgeRequest, OPERATION_FLAGS } from '#libs/protocol/wire';
-import type { TransactionStatistics } from '../../context/transaction-statistics.js';
-import type { CommandSplitter } from '../../routing/command-splitter.js';
 import type { AgeCheck, Gather } from '../../routing/gather.js';
-import type { OperationRouter } from '../../routing/operation-router.js';
 import { writeSubRequest } from '../../routing/sub-request-writer.js';
 import { Footprint } from '../../sessions/footprint.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
 import type { RequestKeys } from '../../sessions/request-keys.js';
+import { commandItem } from '../../sessions/session-transaction.js';
+import type { JobParts } from './job-parts.js';
 import { SingleItem, type SubmittedCall } from './single-item.js';
 import { levelFlagsOf } from './submission.js';
 import type { Submitter } from './submitter.js';
@@ -33,10 +32,7 @@ const LOCKED_READS = 256;
 const MINUS = 0x2d;
 const POOL = new BufferPool();
 
-export interface CheckedReadsParts {
-  readonly router: OperationRouter;
-  readonly statistics: TransactionStatistics;
-  readonly splitter: CommandSplitter;
+export interface CheckedReadsParts extends JobParts {
   readonly submitter: Submitter;
 }
 
@@ -164,7 +160,7 @@ export class CheckedReads {
     if (isError && !isSecond) read.answer(buffer, offset, length);
     else if (isValid || isTooLarge) {
       if (isValid) line.failedChecks = 0;
-      else this.parts.statistics.fallbacks.split++;
+      else this.parts.statistics.transactions.fallbacks.split++;
       const isSafe = !read.isDependent || (line.first === read && !line.hasStale);
       if (!isSecond && !isSafe) read.keepReply(buffer, offset, length);
       if (!isSafe) read.state = 'held';
@@ -191,13 +187,8 @@ export class CheckedReads {
     read.youngCount = 0;
     const { router, splitter } = this.parts;
     const { session, command, flags, trace } = origin;
-    router.prepare(
-      command.id,
-      levelFlagsOf(origin) | (flags & OPERATION_FLAGS.resp3),
-      storeId,
-      read.database,
-      undefined,
-    );
+    const readFlags = levelFlagsOf(origin) | (flags & OPERATION_FLAGS.resp3);
+    router.prepare(command.id, readFlags, storeId, read.database, undefined);
     router.setCaller(trace);
     splitter.sendKept({ session, command, sink: read, position: 0 }, writer.written(), read);
   }
@@ -236,14 +227,12 @@ export class CheckedReads {
     const { stale } = line;
     line.stale = [];
     line.isRepeating = true;
-    this.parts.statistics.fallbacks.locked_read += stale.length;
+    this.parts.statistics.transactions.fallbacks.locked_read += stale.length;
     const submissions = stale.map((read) => {
       const footprint = new Footprint(this.parts.router.routing as RoutingTable, read.storeId);
       footprint.keyCount = read.keyCount;
-      const { database, isResp3 } = read;
-      const command = read.command.subarray(0, read.commandLength);
-      const item = { kind: 'command', database, isResp3, command, isPlain: true } as const;
-      return new SingleItem('command', { ...read.origin, isCounted: true }, footprint, [item], undefined);
+      const item = commandItem(read.command.subarray(0, read.commandLength), read, true);
+      return new SingleItem({ ...read.origin, isCounted: true }, footprint, item);
     });
     this.parts.submitter.repeat(submissions, () => {
       line.isRepeating = false;

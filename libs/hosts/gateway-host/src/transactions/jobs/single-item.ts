@@ -1,13 +1,10 @@
 /** A script call, or a command whose keys are in several partitions, as a submission. */
 import { argumentBytes, type Request } from '#libs/commands';
-import { encodeCommand } from '#libs/protocol/resp';
-import type { TransactionItem } from '#libs/protocol/wire';
+import type { ScriptItem, TransactionItem } from '#libs/protocol/wire';
 import type { TransactionKind, TransactionOutcome } from '../../context/transaction-statistics.js';
 import type { RoutedCall } from '../../routing/command-splitter.js';
 import type { Footprint } from '../../sessions/footprint.js';
-import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
-import type { ScriptCalls } from './script-calls.js';
 import type { Submission, TransactionOrigin } from './submission.js';
 
 /** One client command that runs as a transaction. Its place in the order of replies has been taken. */
@@ -20,21 +17,25 @@ export interface SubmittedRequest extends TransactionOrigin {
 /** A storage command that is still in the scanner. */
 export type SubmittedCall = SubmittedRequest & RoutedCall;
 
-export type ScriptOwner = Pick<ScriptCalls, 'release'>;
+export type ScriptOwner = { release(item: ScriptItem): void };
 
 export class SingleItem implements Submission {
+  readonly kind: TransactionKind;
+  readonly items: readonly TransactionItem[];
   readonly encoded = undefined;
   readonly messages = undefined;
   readonly isAlone = false;
   readonly abortsOnError = false;
 
   constructor(
-    readonly kind: TransactionKind,
     readonly origin: SubmittedRequest,
     readonly footprint: Footprint,
-    readonly items: readonly TransactionItem[],
-    private readonly owner: ScriptOwner | undefined,
-  ) {}
+    item: TransactionItem,
+    private readonly owner?: ScriptOwner,
+  ) {
+    this.kind = item.kind === 'script' ? 'script' : 'command';
+    this.items = [item];
+  }
 
   release(): void {
     const item = this.items[0];
@@ -44,11 +45,6 @@ export class SingleItem implements Submission {
   onEnd(_outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number): void {
     this.origin.sink.onReply(this.origin.position, buffer, offset, length);
   }
-}
-
-/** Copies a request that has been scanned. */
-export function commandItem({ database, protocol }: GatewaySession, request: Request): TransactionItem {
-  return { kind: 'command', database, isResp3: protocol === 3, command: encodeCommand(argumentsOf(request)) };
 }
 
 export function argumentsOf(request: Request): Uint8Array[] {

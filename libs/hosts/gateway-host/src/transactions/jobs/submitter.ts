@@ -14,17 +14,19 @@
  */
 import { BOUNDS, errorText, shortLivedCopy } from '#libs/foundation/kernel';
 import { requestCallReports } from '#libs/hosts/script-host';
+import { encodeCommand } from '#libs/protocol/resp';
 import { OPERATION_FLAGS, type TransactionItem } from '#libs/protocol/wire';
 import { Footprint, KEY_TOO_LONG } from '../../sessions/footprint.js';
 import { replyError } from '../../sessions/reply-sink.js';
 import type { RequestKeys } from '../../sessions/request-keys.js';
 import { ScriptPipeline } from '../../sessions/script-pipeline.js';
+import { commandItem } from '../../sessions/session-transaction.js';
 import { Job } from './job.js';
 import type { JobParts } from './job-parts.js';
 import { JobRunner } from './job-runner.js';
 import { ScriptRoutes } from './script-routes.js';
 import { SharedCommits } from './shared-commits.js';
-import { commandItem, type ScriptOwner, SingleItem, type SubmittedCall, type SubmittedRequest } from './single-item.js';
+import { argumentsOf, type ScriptOwner, SingleItem, type SubmittedCall, type SubmittedRequest } from './single-item.js';
 import { plainItemOf, type Submission } from './submission.js';
 
 export class Submitter {
@@ -66,19 +68,17 @@ export class Submitter {
     if (routing === undefined) return replyError(submitted, errorText('CLUSTER_DOWN'));
     const footprint = new Footprint(routing, session.storeId);
     if (!footprint.addRequest(command, request)) return replyError(submitted, KEY_TOO_LONG);
-    const kind = item?.kind === 'script' ? 'script' : 'command';
-    this.submit(new SingleItem(kind, submitted, footprint, [item ?? commandItem(session, request)], owner));
+    item ??= commandItem(encodeCommand(argumentsOf(request)), session);
+    this.submit(new SingleItem(submitted, footprint, item, owner));
   }
 
   /** As {@link submitRequest}, for a storage command whose keys have been found and are valid. */
   submitPlanned(call: SubmittedCall, keys: RequestKeys): void {
     const { session, command, request } = call;
-    const { database, isResp3 } = session;
     const footprint = new Footprint(keys.routing, session.storeId);
     footprint.addRequest(command, request, keys);
     const bytes = shortLivedCopy(request.buffer, request.commandOffset, request.commandLength);
-    const item = { kind: 'command', database, isResp3, command: bytes, isPlain: command.route === 'split' } as const;
-    this.submit(new SingleItem('command', call, footprint, [item], undefined));
+    this.submit(new SingleItem(call, footprint, commandItem(bytes, session, command.route === 'split')));
   }
 
   /** Runs one client's reads under locks, in order, without waiting for its other commands. Calls back when all have ended. */
