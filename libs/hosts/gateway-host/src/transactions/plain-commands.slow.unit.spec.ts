@@ -5,7 +5,8 @@ import { manyKeys } from '../whole-stack.support.spec.js';
 import { bulk, coordinatorRig, multi, NEVER, sharedRig } from './coordinator-rig.support.spec.js';
 
 const QUORUM = { consistency: 'quorum' };
-const fresh = sharedRig({ store: QUORUM });
+// The specs repeat their reads, which must reach the nodes each time.
+const fresh = sharedRig({ store: QUORUM, gateway: { hotReadBytes: 0 } });
 const rigWith = ({ store = {}, ...options } = {}) => coordinatorRig({ ...options, store: { ...QUORUM, ...store } });
 const array = (...values) => `*${values.length}\r\n${values.map(bulk).join('')}`;
 const countOf = (rig, kind) => rig.seen.filter((each) => each.kind === kind).length;
