@@ -14,6 +14,8 @@ export interface ClusterSettings {
   /** The size that each disk reports, which determines its reserve. Without it, disks cannot be filled. */
   readonly volumeBytes?: number | undefined;
   readonly gathersQueues?: boolean | undefined;
+  /** The share by which a process's monotonic clock may run fast. */
+  readonly clockDrift?: number | undefined;
   readonly coordinators: number;
   /** Coordinators that are not started with the others. Each lists the others and itself as coordinators. */
   readonly spareCoordinators: number;

@@ -56,6 +56,8 @@ export class History {
   /** By key: the times at which a crash may have lost it. */
   readonly losses = new Map<string, number[]>();
   readonly splits: SplitTime[] = [];
+  /** The read commands that clients have sent, on any keys. */
+  reads = 0;
   private nextId = 0;
 
   takeId(): number {

@@ -9,6 +9,7 @@ import { DRAIN_SCENARIOS } from './drain-scenarios.js';
 import { FEWER_REPLICAS_SCENARIOS } from './fewer-replicas-scenarios.js';
 import { FOLDER_SCENARIOS } from './folder-scenarios.js';
 import { FULL_DISK_SCENARIOS } from './full-disk-scenarios.js';
+import { HOT_SCENARIOS } from './hot-reads/hot-scenarios.js';
 import { ISOLATION_SCENARIOS } from './isolation-scenarios.js';
 import { LOST_MAJORITY_SCENARIOS } from './lost-majority-scenarios.js';
 import { MEMBERSHIP_SCENARIOS } from './membership-scenarios.js';
@@ -302,6 +303,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...COORDINATOR_SCENARIOS,
   ...NEAR_SCENARIOS,
   ...TRACKING_SCENARIOS,
+  ...HOT_SCENARIOS,
   ...REPAIR_SCENARIOS,
   ...REPLICA_READ_SCENARIOS,
   ...CLOCK_SCENARIOS,

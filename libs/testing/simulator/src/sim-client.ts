@@ -106,7 +106,10 @@ export class SimClient {
       this.isBehindCommit &&= this.unanswered.length > 0;
       const mayWait = this.isBehindCommit || (mayWrite(command) && this.unansweredReads > 0);
       this.isBehindCommit ||= this.commitMs(command) > 0;
-      if (isRead(command)) this.unansweredReads++;
+      if (isRead(command)) {
+        this.unansweredReads++;
+        history.reads++;
+      }
       this.unanswered.push({
         command,
         firstId,

@@ -76,6 +76,9 @@ const COMMANDS = new CommandTable(ALL_COMMANDS);
 /** The modes that a storage node's process draws from. It must also read what the previous one has compressed. */
 const COMPRESSION_MODES = ['always', 'always', 'on', 'off'] as const;
 
+/** The shares of the clock drift that a process draws from. No clock is slow, so the clients' deadlines still hold. */
+const DRIFT_SHARES = [0, 0, 0.5, 1, 1];
+
 /** Like a supervisor, the machine restarts a process that failed to start or exited by itself. */
 export const RESTART_AFTER_FAILURE_MS = 200;
 /** By then, the messages that a stopping host has sent are in flight. */
@@ -175,7 +178,8 @@ export class SimMachine {
     this.process = process;
     this.buses = [new SimBus(process, world.network), new SimBus(process, world.network)];
     this.work = new SharedWork();
-    this.clock = new SimClock(world.queue, rng.between(0, 1e6));
+    const rate = 1 + (world.settings.clockDrift ?? 0) * rng.fork('drift').pick(DRIFT_SHARES);
+    this.clock = new SimClock(world.queue, rng.between(0, 1e6), rate);
     this.clock.wallOffsetMs = this.wallOffsetMs;
     this.record('starts');
     process.enter(() => this.startHost(process, rng.fork('host')));
@@ -288,7 +292,7 @@ export class SimMachine {
     const bus = new SimBus(thread, world.network);
     if (this.buses[0].status !== 'connected') bus.disconnect();
     this.buses.push(bus);
-    const ports = { bus, clock: this.clock as SimClock, timers: new SimTimers(thread) };
+    const ports = { bus, clock: this.clock as SimClock, timers: new SimTimers(thread, this.clock?.rate) };
     new BusyReporter(ports, reporterSettings(world.settings, name), this.work).start();
     return thread;
   }
@@ -297,7 +301,7 @@ export class SimMachine {
     const { world, name, role, featureLevel } = this;
     const [control, data] = this.buses.map((bus, i) => this.sabotaged(bus, i === 0 ? 'control' : 'data'));
     const clock = this.clock as SimClock;
-    const timers = new SimTimers(process);
+    const timers = new SimTimers(process, clock.rate);
     const logger = world.log.logger(name);
     const folder = this.openFolder(process, timers);
     const busy = { longWork: this.work, extensions: new DeadlineExtensions(pauseLimitsOf(world.settings)) };

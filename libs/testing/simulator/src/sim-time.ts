@@ -1,4 +1,4 @@
-/** The clock and the timers of one process over the virtual time. The wall clock may be wrong, jump and drift. */
+/** The clock and the timers of one process over the virtual time. The wall clock may jump, and the monotonic one may run fast. */
 import type { Clock, TimerHandle, Timers } from '#libs/foundation/ports';
 import type { EventQueue } from './event-queue.js';
 import type { SimProcess } from './sim-process.js';
@@ -14,6 +14,8 @@ export class SimClock implements Clock {
     private readonly queue: EventQueue,
     /** Monotonic clocks start at an arbitrary value. */
     private readonly monotonicStartMs = 0,
+    /** The monotonic milliseconds in one virtual millisecond. */
+    readonly rate = 1,
   ) {}
 
   wallMs(): number {
@@ -21,21 +23,25 @@ export class SimClock implements Clock {
   }
 
   monotonicMs(): number {
-    return this.monotonicStartMs + this.queue.nowMs;
+    return this.monotonicStartMs + this.queue.nowMs * this.rate;
   }
 }
 
 export class SimTimers implements Timers {
-  constructor(private readonly process: SimProcess) {}
+  constructor(
+    private readonly process: SimProcess,
+    /** That of the process's monotonic clock. */
+    private readonly rate = 1,
+  ) {}
 
   after(delayMs: number, callback: () => void): TimerHandle {
-    return this.process.after(delayMs, callback);
+    return this.process.after(delayMs / this.rate, callback);
   }
 
   every(intervalMs: number, callback: () => void): TimerHandle {
     let isCancelled = false;
     const arm = (): TimerHandle =>
-      this.process.after(intervalMs, () => {
+      this.after(intervalMs, () => {
         timer = arm();
         callback();
       });

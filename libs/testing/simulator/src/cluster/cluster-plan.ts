@@ -128,6 +128,10 @@ export interface ClusterPlan {
   readonly locks?: LockTimes;
   /** Whether clients use a queue, whose prefix the gateways gather by themselves. */
   readonly gathersQueues?: boolean;
+  /** Whether further clients read a few keys all the time, at every gateway. */
+  readonly hasHotKeys?: boolean;
+  /** The share by which a process's monotonic clock may run fast. */
+  readonly clockDrift?: number;
   /** When the logs are synced. Storage nodes lose power only with `always`. */
   readonly sync: 'always' | 'everysec';
   readonly tuning: StorageTuning;

@@ -14,6 +14,8 @@ import {
   WIDE_STORE,
 } from '../cluster-settings.js';
 import type { Answer } from '../history.js';
+import { HotLoad } from '../hot-reads/hot-load.js';
+import { HotShare } from '../hot-reads/hot-share.js';
 import { must } from '../raft/safety-checks.js';
 import { FlushLoad } from '../relocation/flush-load.js';
 import { findRemnant } from '../relocation/placement.js';
@@ -74,6 +76,9 @@ export interface ClusterRunResult {
   readonly abortedRelocations: number;
   /** Entries that were moved to disk, if the store is tiered. */
   readonly demoted?: number;
+  /** With hot keys: the reads of all clients, and those that gateways answered themselves. */
+  readonly hotRunReads?: number;
+  readonly hotReads?: number;
 }
 
 export interface ClusterRunOptions {
@@ -108,6 +113,7 @@ class ClusterRun {
   /** The value of each key since the load ended, by store and key. */
   private readonly settled = new Map<string, Answer>();
   private readonly demotions: RandomDemotions | undefined;
+  private readonly hotShare = new HotShare();
   private undecided = 0;
   private terms = 0;
 
@@ -124,6 +130,7 @@ class ClusterRun {
         this.checks.onTurn(machine);
         this.steps.prefixes.onTurn(machine);
         this.demotions?.onTurn(machine);
+        this.hotShare.onTurn(machine);
       },
       onEvents: (records, length) => {
         this.follower.record.add(records, length);
@@ -151,6 +158,8 @@ class ClusterRun {
     if (options.extraLoad !== undefined) this.extraLoads.push(options.extraLoad(this.cluster));
     if (plan.steps.some(({ kind }) => kind === 'relocate'))
       this.extraLoads.push(new FlushLoad(this.cluster, rng.fork('flushes')));
+    // A plan without clients has only those of its suite.
+    if (plan.hasHotKeys === true && plan.clients > 0) this.extraLoads.push(new HotLoad(this.cluster, rng.fork('hot')));
     this.operator = new ClusterOperator(this.cluster);
     this.steps = new ClusterSteps(this.cluster, this.operator);
     this.follower = new FeedFollower(this.cluster, () => this.steps.raises.readerPausesUntilMs);
@@ -208,6 +217,7 @@ class ClusterRun {
       followed: this.follower.seen,
       gaps: this.follower.gaps,
       ...(this.demotions && { demoted: this.demotions.count }),
+      ...(this.plan.hasHotKeys === true && { hotRunReads: cluster.history.reads, hotReads: this.hotShare.hotReads }),
       switches: this.steps.raises.switches,
       ...this.steps.prefixes.counts,
       ...Object.fromEntries(this.extraLoads.flatMap(({ counts }) => Object.entries(counts))),
@@ -434,6 +444,7 @@ function settingsOf(plan: ClusterPlan): ClusterSettings {
     tuning,
     locks,
     gathersQueues: plan.gathersQueues,
+    clockDrift: plan.clockDrift,
     ...drawPauseLimit(plan.seed),
     ...drawCompression(plan.seed),
     ...(isKept && { consistency: isAtOne === true ? 'ONE' : 'QUORUM', storageSync: sync }),

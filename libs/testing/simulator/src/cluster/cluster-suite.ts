@@ -1,5 +1,7 @@
 /** The cluster suite, in the form that the worker threads, the results file and the shrinker use. */
 import { DEFAULT_TUNING } from '../cluster-settings.js';
+import { withHotKeysBySeed } from '../hot-reads/draw-hot-keys.js';
+import { HOT_COUNTS, HOT_SHARES } from '../hot-reads/hot-share.js';
 import { withRelocationsBySeed } from '../relocation/draw-relocations.js';
 import { RELOCATION_COUNTS } from '../relocation/prefix-changes.js';
 import type { RunSuite } from '../runs/run-suite.js';
@@ -30,7 +32,7 @@ const LEAST: Readonly<Record<Size, number>> = {
 export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
   name: 'cluster',
   description: 'whole clusters of production hosts, with clients and operators, in virtual time',
-  version: 14,
+  version: 15,
   defaultSeconds: DEFAULT_SECONDS,
   leastSeconds: LEAST_SECONDS,
   mutants: CLUSTER_MUTANTS.map((mutant) => ({ copies: 1, ...mutant })),
@@ -49,13 +51,16 @@ export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
     gaps: 'gaps reported',
     switches: 'factor switches',
     ...RELOCATION_COUNTS,
+    ...HOT_COUNTS,
   },
+  shares: HOT_SHARES,
   maxReplicas: MAX_REPLICAS,
   draw: (seed, { seconds, copies }) => {
     const plan = isRaisingSeed(seed, copies)
       ? withRaises(drawClusterPlan(seed, seconds, MAX_REPLICAS))
       : withFullDisks(drawClusterPlan(seed, seconds, copies));
-    return withRelocationsBySeed(copies === 0 && isLosingPlan(plan) ? withCoordinatorLoss(plan) : withIllnesses(plan));
+    if (copies === 0 && isLosingPlan(plan)) return withRelocationsBySeed(withCoordinatorLoss(plan));
+    return withRelocationsBySeed(withHotKeysBySeed(withIllnesses(plan)));
   },
   execute: (plan, mutant, logLine) =>
     simulateCluster(plan, { mutation: mutationOf(mutant), ...(logLine !== undefined && { logLine }) }),
@@ -74,8 +79,9 @@ export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
     hasSingleStore,
     isAtOne,
     isAvailable,
+    hasHotKeys,
   }) =>
-    `${coordinators}+${spareCoordinators} coordinators, ${storageNodes}+${lateStorageNodes} storage nodes, ${gateways} gateways, ${clients} clients, ${partitions} partitions, replicas: ${firstCopies === undefined ? '' : `${firstCopies} raised to `}${copies}${hasWideStore === true ? ` and ${copies}` : ''}${hasSingleStore ? ' and 1' : ''}${isKept ? ', persistent' : ''}${isAtOne === true ? ', at ONE' : ''}${isAvailable === true ? ', available' : ''}`,
+    `${coordinators}+${spareCoordinators} coordinators, ${storageNodes}+${lateStorageNodes} storage nodes, ${gateways} gateways, ${clients} clients, ${partitions} partitions, replicas: ${firstCopies === undefined ? '' : `${firstCopies} raised to `}${copies}${hasWideStore === true ? ` and ${copies}` : ''}${hasSingleStore ? ' and 1' : ''}${isKept ? ', persistent' : ''}${isAtOne === true ? ', at ONE' : ''}${isAvailable === true ? ', available' : ''}${hasHotKeys === true ? ', hot keys' : ''}`,
   simpler: () => [
     endsEarly,
     (plan) => (plan.hasSingleStore ? { ...plan, hasSingleStore: false } : undefined),

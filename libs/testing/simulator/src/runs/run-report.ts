@@ -15,7 +15,10 @@ export class RunTotals {
   private readonly sums = new Map<string, number>();
 
   /** `counts` maps the counters in results to their labels. */
-  constructor(private readonly counts: Readonly<Record<string, string>>) {}
+  constructor(
+    private readonly counts: Readonly<Record<string, string>>,
+    private readonly shares: Readonly<Record<string, string>> = {},
+  ) {}
 
   add(record: RunRecord): void {
     this.runs++;
@@ -32,9 +35,16 @@ export class RunTotals {
   }
 
   summary(elapsedMs: number): string {
-    const what = Object.entries(this.counts).map(([key, name]) => `${this.sums.get(key) ?? 0} ${name}`);
+    const what = Object.entries(this.counts).map(
+      ([key, name]) => `${this.sums.get(key) ?? 0} ${name}${this.shareOf(key)}`,
+    );
     const verdict = this.failed === 0 ? 'nothing found' : `${this.failed} failed`;
     return `${this.runs} runs, ${verdict}; ${what.join(', ')}; ${this.pace(elapsedMs)}`;
+  }
+
+  private shareOf(key: string): string {
+    const whole = this.sums.get(this.shares[key]) ?? 0;
+    return whole === 0 ? '' : ` (${((100 * (this.sums.get(key) ?? 0)) / whole).toFixed(0)} %)`;
   }
 
   private pace(elapsedMs: number): string {

@@ -43,6 +43,8 @@ export interface RunSuite<P extends AnyPlan> {
   readonly maxShrinkRuns: number;
   /** Maps the counters in results to their labels. */
   readonly counts: Readonly<Record<string, string>>;
+  /** Maps the counters that the report also gives in percent to the counters that they are a part of. */
+  readonly shares?: Readonly<Record<string, string>>;
   /** The highest number of replicas that can be requested, or 0 if the suite has no entries. */
   readonly maxReplicas: number;
   draw(seed: number, size: RunSize): P;

@@ -171,7 +171,7 @@ async function runAll<P extends AnyPlan>(settings: Settings<P>, ports: SuiteCliP
   if (seeds.length < settings.seeds.length) {
     ports.print(`${settings.seeds.length - seeds.length} seeds passed before (--again runs them again)`);
   }
-  const totals = new RunTotals(suite.counts);
+  const totals = new RunTotals(suite.counts, suite.shares);
   const failures: RunRecord[] = [];
   const startedMs = ports.nowMs();
   let reportedMs = startedMs;

@@ -12,7 +12,7 @@ export const TIER_SUITE: RunSuite<ClusterPlan> = {
   ...CLUSTER_SUITE,
   name: 'tiered',
   description: 'whole clusters whose entries move between memory and disk',
-  version: 2,
+  version: 3,
   mutants: [],
   counts: { demoted: 'entries demoted', tables: 'tables', moves: 'moves' },
   draw: (seed, size) => ({ ...suiteOf(seed).draw(seed, { ...size, copies: size.copies || REPLICAS }), isTiered: true }),

@@ -2,7 +2,7 @@
 import type { SimRng } from '../sim-rng.js';
 import { findAnomaly, findTorn, type ListOperation, type ListTransaction } from './append-history.js';
 import { FORMS, type OnOutcome, type Reply, type TransactionClient, type Words } from './transaction-client.js';
-import type { TransactionWorkload, WorkloadParts } from './workload.js';
+import type { HotRead, TransactionWorkload, WorkloadParts } from './workload.js';
 
 /** The prefixes of the keys that are in use at one time. Those with a hash tag share a partition. */
 const PREFIXES = ['{log}list:', '{log}text:', 'list:', 'text:', 'large:', 'large-text:'];
@@ -14,6 +14,8 @@ export const QUEUE_PREFIXES = ['jobs:wait', 'jobs:active', 'jobs:done', 'jobs:te
 const APPENDS_PER_KEY = 40;
 /** After half of its appends of this size, a list outgrows the packed encoding, and a string is changed in parts. */
 const LARGE_ELEMENT_BYTES = 250;
+/** Hot reads use this many prefixes. Reads of the large keys would take too long. */
+const HOT_PREFIXES = 4;
 const MAX_OPERATIONS = 4;
 const PLAIN_SHARE = 0.25;
 const READ_SHARE = 0.4;
@@ -28,6 +30,7 @@ interface Planned {
 
 export class Appends implements TransactionWorkload {
   readonly keys: string[] = [];
+  readonly hotReads: readonly HotRead[];
   private readonly appendCounts: number[];
   private readonly history: ListTransaction[] = [];
   private elements = 0;
@@ -38,6 +41,10 @@ export class Appends implements TransactionWorkload {
     private readonly prefixes = PREFIXES,
   ) {
     this.appendCounts = prefixes.map(() => 0);
+    this.hotReads = prefixes.slice(0, HOT_PREFIXES).map((_, index) => (client) => {
+      const key = this.currentKey(index);
+      client.command(this.readOf(key), this.record(client, [{ key, append: undefined }]));
+    });
   }
 
   send(client: TransactionClient, rng: SimRng): void {

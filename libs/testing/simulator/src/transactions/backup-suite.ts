@@ -25,7 +25,7 @@ export const BACKUP_SUITE: RunSuite<ClusterPlan> = {
   ...TRANSACTION_SUITE,
   name: 'backups',
   description: 'whole clusters whose clients run transactions, and take and read the cuts of backups',
-  version: 2,
+  version: 3,
   mutants: BACKUP_MUTANTS,
   counts: { backups: 'backups checked', failedBackups: 'failed', committed: 'requests succeeded', moves: 'moves' },
   // A takeover without a majority can tear a transaction in the store itself, and lose links of the chain.
@@ -34,7 +34,7 @@ export const BACKUP_SUITE: RunSuite<ClusterPlan> = {
     const mutation = BACKUP_MUTANTS.find(({ name }) => name === mutant);
     return simulateCluster(plan, {
       extraLoad: (cluster) => {
-        const transactions = new TransactionLoad(cluster, cluster.rng.fork('transactions'));
+        const transactions = new TransactionLoad(cluster, cluster.rng.fork('transactions'), plan.hasHotKeys);
         return new BackupLoad(cluster, cluster.rng.fork('backups'), transactions);
       },
       ...(mutation && { mutation }),

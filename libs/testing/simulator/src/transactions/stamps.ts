@@ -1,7 +1,7 @@
 /** Plain commands that write, delete and read a whole group of keys. Each must find all of its keys in the same state. */
 import type { SimRng } from '../sim-rng.js';
 import type { Reply, TransactionClient, Words } from './transaction-client.js';
-import type { TransactionWorkload, WorkloadParts } from './workload.js';
+import type { HotRead, TransactionWorkload, WorkloadParts } from './workload.js';
 
 const KEYS = ['{stamp}a', '{stamp}b', 'stamp:c', 'stamp:d', 'stamp:e'];
 const COMMANDS = ['MSET', 'MSET', 'MSETEX', 'DEL', 'UNLINK', 'MGET', 'MGET', 'MGET', 'EXISTS', 'TOUCH'];
@@ -9,6 +9,7 @@ const COMMANDS = ['MSET', 'MSET', 'MSETEX', 'DEL', 'UNLINK', 'MGET', 'MGET', 'MG
 /** Only for levels at which these commands are atomic. */
 export class Stamps implements TransactionWorkload {
   readonly keys = KEYS;
+  readonly hotReads: readonly HotRead[] = [(client) => this.sendUnstamped(client, 'MGET')];
   private stamps = 0;
   private readonly failed = new Set<Reply>();
   private readonly seen = new Set<Reply>();
@@ -17,7 +18,11 @@ export class Stamps implements TransactionWorkload {
 
   send(client: TransactionClient, rng: SimRng): void {
     const name = rng.pick(COMMANDS);
-    if (name.startsWith('MSET')) return this.write(client, name);
+    if (name.startsWith('MSET')) this.write(client, name);
+    else this.sendUnstamped(client, name);
+  }
+
+  private sendUnstamped(client: TransactionClient, name: string): void {
     client.command([name, ...KEYS], (outcome, [reply]) => {
       if (outcome !== 'ok') return;
       if (name === 'MGET') this.check(reply as readonly Reply[]);

@@ -3,6 +3,7 @@ import { gatewayName } from '../cluster-settings.js';
 import type { Await, ExtraLoad } from '../cluster/extra-load.js';
 import { findDivergence } from '../cluster/replica-state.js';
 import type { OperationOutcome } from '../history.js';
+import { type ClientTurn, pacedReader } from '../hot-reads/paced-reader.js';
 import { must } from '../raft/safety-checks.js';
 import type { SimCluster } from '../sim-cluster.js';
 import type { SimRng } from '../sim-rng.js';
@@ -14,7 +15,7 @@ import { replyConnectionOf } from './reply-connection.js';
 import { Stamps } from './stamps.js';
 import { type Reply, TransactionClient, type Words } from './transaction-client.js';
 import { Transfers } from './transfers.js';
-import type { TransactionWorkload } from './workload.js';
+import type { HotRead, TransactionWorkload } from './workload.js';
 
 const CLIENTS = 6;
 const MAX_PENDING = 2;
@@ -24,6 +25,9 @@ const BURST = 4;
 const BURST_SHARE = 0.1;
 /** The share of requests during which the client disconnects. */
 const LEAVING_SHARE = 0.02;
+/** With hot keys, the other clients send only at the start of each period, so that the keys can be leased in the rest. */
+const PERIOD_MS = 2_000;
+const ACTIVE_MS = 300;
 const END_LIMIT_MS = 10_000;
 const RETRY_MS = 20;
 
@@ -42,6 +46,7 @@ export class TransactionLoad implements ExtraLoad {
   constructor(
     private readonly cluster: SimCluster,
     private readonly rng: SimRng,
+    private readonly hasHotKeys = false,
   ) {
     const isStrict = cluster.settings.consistency !== 'ONE';
     this.takeovers = new MinorityTakeovers(cluster);
@@ -68,7 +73,11 @@ export class TransactionLoad implements ExtraLoad {
 
   start(): void {
     this.isOn = true;
-    for (let client = 0; client < CLIENTS; client++) this.connect(this.rng.fork(`client ${client}`));
+    for (let client = 0; client < CLIENTS; client++) this.startClient(this.rng.fork(`client ${client}`));
+    if (!this.hasHotKeys) return;
+    for (const [i, read] of this.workloads.flatMap(({ hotReads = [] }) => hotReads).entries())
+      for (let gateway = 0; gateway < this.cluster.settings.gateways; gateway++)
+        this.startReader(this.rng.fork(`reader ${i} ${gateway}`), gateway, read);
   }
 
   verify(until: Await): void {
@@ -111,30 +120,41 @@ export class TransactionLoad implements ExtraLoad {
     return result ?? [];
   }
 
-  /** A client reconnects, to a random gateway, whenever its connection breaks. */
-  private connect(rng: SimRng): void {
-    if (!this.isOn) return;
-    const { cluster } = this;
-    const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(rng));
-    const gateway = gatewayName(rng.below(cluster.settings.gateways));
-    const connection = cluster.connect(gateway, retry);
-    if (connection === undefined) return retry();
-    const client = new TransactionClient(
-      replyConnectionOf(connection),
-      this.report,
-      (outcome) => this.outcomes[outcome]++,
-    );
-    this.clients.add(client);
-    const resume = (): void => {
-      if (!connection.isOpen || !this.isOn) return;
-      if (client.pending < MAX_PENDING && !client.isWatching) {
+  /** Starts a client of all workloads, at random gateways. */
+  private startClient(rng: SimRng): void {
+    const { queue } = this.cluster;
+    this.connect(rng, undefined, (client) => (connection) => {
+      const isActive = !this.hasHotKeys || queue.nowMs % PERIOD_MS < ACTIVE_MS;
+      if (isActive && client.pending < MAX_PENDING && !client.isWatching) {
         const count = rng.chance(BURST_SHARE) ? BURST : 1;
         connection.together(() => {
           for (let i = 0; i < count && !client.isWatching; i++) rng.pick(this.weighted).send(client, rng);
         });
-        if (rng.chance(LEAVING_SHARE)) cluster.queue.after(rng.between(0, 10), () => connection.close());
+        if (rng.chance(LEAVING_SHARE)) queue.after(rng.between(0, 10), () => connection.close());
       }
-      cluster.queue.after(rng.chance(0.25) ? rng.between(0, 1) : rng.between(5, 80), resume);
+      return rng.chance(0.25) ? rng.between(0, 1) : rng.between(5, 80);
+    });
+  }
+
+  /** Starts a client that repeats one read at one gateway. */
+  private startReader(rng: SimRng, gateway: number, read: HotRead): void {
+    this.connect(rng, gateway, (client) => pacedReader(rng, () => read(client)));
+  }
+
+  /** A client reconnects whenever its connection breaks. A reader has a fixed gateway, and its outcomes are not counted. */
+  private connect(rng: SimRng, readsAt: number | undefined, turnOf: (client: TransactionClient) => ClientTurn): void {
+    if (!this.isOn) return;
+    const { cluster } = this;
+    const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(rng, readsAt, turnOf));
+    const connection = cluster.connect(gatewayName(readsAt ?? rng.below(cluster.settings.gateways)), retry);
+    if (connection === undefined) return retry();
+    const client = new TransactionClient(replyConnectionOf(connection), this.report, (outcome) => {
+      if (readsAt === undefined) this.outcomes[outcome]++;
+    });
+    this.clients.add(client);
+    const turn = turnOf(client);
+    const resume = (): void => {
+      if (connection.isOpen && this.isOn) cluster.queue.after(turn(connection), resume);
     };
     resume();
   }

@@ -5,6 +5,8 @@ import { simulateCluster } from '../cluster/cluster-run.js';
 import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
 import { drawClusterPlan } from '../cluster/draw-cluster-plan.js';
 import { isRaisingSeed, withRaises } from '../cluster/draw-raises.js';
+import { withHotKeysBySeed } from '../hot-reads/draw-hot-keys.js';
+import { HOT_COUNTS } from '../hot-reads/hot-share.js';
 import { withGatheringBySeed, withRelocationsBySeed } from '../relocation/draw-relocations.js';
 import { RELOCATION_COUNTS } from '../relocation/prefix-changes.js';
 import type { RunSize, RunSuite } from '../runs/run-suite.js';
@@ -38,7 +40,7 @@ export const TRANSACTION_SUITE: RunSuite<ClusterPlan> = {
   ...CLUSTER_SUITE,
   name: 'transactions',
   description: 'whole clusters whose clients run transactions and scripts across partitions',
-  version: 7,
+  version: 8,
   defaultSeconds: CLUSTER_SUITE.leastSeconds,
   mutants: TRANSACTION_MUTANTS,
   counts: {
@@ -50,12 +52,13 @@ export const TRANSACTION_SUITE: RunSuite<ClusterPlan> = {
     tables: 'tables',
     moves: 'moves',
     ...RELOCATION_COUNTS,
+    ...HOT_COUNTS,
   },
-  draw: (seed, size) => withGatheringBySeed(withRelocationsBySeed(drawTransactionPlan(seed, size))),
+  draw: (seed, size) => withGatheringBySeed(withRelocationsBySeed(withHotKeysBySeed(drawTransactionPlan(seed, size)))),
   execute: (plan, mutant, logLine) => {
     const mutation = TRANSACTION_MUTANTS.find(({ name }) => name === mutant);
     return simulateCluster(plan, {
-      extraLoad: (cluster) => new TransactionLoad(cluster, cluster.rng.fork('transactions')),
+      extraLoad: (cluster) => new TransactionLoad(cluster, cluster.rng.fork('transactions'), plan.hasHotKeys),
       ...(mutation && { mutation }),
       ...(logLine && { logLine }),
     });

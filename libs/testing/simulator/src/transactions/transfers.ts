@@ -2,7 +2,7 @@
 import type { OperationOutcome } from '../history.js';
 import type { SimRng } from '../sim-rng.js';
 import { FORMS, type OnOutcome, type Reply, type TransactionClient, type Words } from './transaction-client.js';
-import type { RequestSpan, TransactionWorkload, WorkloadParts } from './workload.js';
+import type { HotRead, RequestSpan, TransactionWorkload, WorkloadParts } from './workload.js';
 
 /** Half of the accounts share a partition. */
 export const ACCOUNTS = ['{bank}a', '{bank}b', '{bank}c', 'account:d', 'account:e', 'account:f'];
@@ -37,6 +37,7 @@ type TransferParts = Pick<WorkloadParts, 'isStrict' | 'report'> | WorkloadParts;
 
 export class Transfers implements TransactionWorkload {
   readonly keys = ACCOUNTS;
+  readonly hotReads: readonly HotRead[] = [(client) => client.command(['MGET', ...ACCOUNTS], this.auditOf('MGET'))];
   /** The transfers by outcome. One that is in progress counts as unknown. */
   readonly outcomes: Record<OperationOutcome, number> = { ok: 0, failed: 0, unknown: 0 };
   /** The reads whose sum has been checked. */
@@ -88,12 +89,16 @@ export class Transfers implements TransactionWorkload {
 
   private audit(client: TransactionClient, rng: SimRng): void {
     const form = rng.pick([...FORMS, 'MGET'] as const);
-    const onOutcome: OnOutcome = (outcome, replies) => {
-      if (outcome === 'ok' && this.parts.isStrict) this.checkSum(replies.flat(), `in a read by ${form}`);
-    };
+    const onOutcome = this.auditOf(form);
     if (form === 'MGET') return client.command([form, ...ACCOUNTS], onOutcome);
     const commands = rng.chance(0.5) ? [['MGET', ...ACCOUNTS]] : ACCOUNTS.map((account) => this.readOf(account));
     client.atomically(form, commands, onOutcome);
+  }
+
+  private auditOf(form: string): OnOutcome {
+    return (outcome, replies) => {
+      if (outcome === 'ok' && this.parts.isStrict) this.checkSum(replies.flat(), `in a read by ${form}`);
+    };
   }
 
   private checkSum(balances: readonly Reply[], when: string): void {

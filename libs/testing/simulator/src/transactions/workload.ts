@@ -3,12 +3,16 @@ import type { OperationOutcome } from '../history.js';
 import type { SimRng } from '../sim-rng.js';
 import type { Reply, TransactionClient, Words } from './transaction-client.js';
 
+export type HotRead = (client: TransactionClient) => void;
+
 /** One kind of transaction, with its own keys and invariants. */
 export interface TransactionWorkload {
   /** All keys that the workload has used. */
   readonly keys: readonly string[];
   /** Sends one request. */
   send(client: TransactionClient, rng: SimRng): void;
+  /** Plain reads of current keys that gateways can answer themselves. Each call sends and checks one. */
+  readonly hotReads?: readonly HotRead[];
   /** The command that returns the whole value of a key. */
   readOf(key: string): Words;
   /** Checks the values of {@link keys} after all transactions have ended. */

@@ -1,0 +1,37 @@
+import { explorationSize } from '../../../../../test/support/long-run.js';
+import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
+import type { ClusterRunResult } from '../cluster/cluster-run.js';
+import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
+import { useScripts } from '../sim-scripts.js';
+import { TRANSACTION_SUITE } from '../transactions/transaction-suite.js';
+
+const SECONDS = 8;
+const SEEDS = Array.from({ length: 300 }, (_, i) => i + 1);
+const RUNS = explorationSize({ short: 1, long: 12 });
+const CASES = explorationSize({
+  short: [
+    { suite: CLUSTER_SUITE, copies: 1 },
+    { suite: TRANSACTION_SUITE, copies: 3 },
+  ],
+  long: [CLUSTER_SUITE, TRANSACTION_SUITE].flatMap((suite) => [1, 3].map((copies) => ({ suite, copies }))),
+});
+const TIMEOUT_MS = 600_000;
+
+beforeAll(() => useScripts(SHARED_SCRIPTS));
+
+describe('runs with hot keys keep their invariants, and gateways answer most of their reads', () => {
+  it.each(CASES)(
+    'npm run sim -- --suite $suite.name --seconds 8 --copies $copies',
+    ({ suite, copies }) => {
+      const plans = SEEDS.map((seed) => suite.draw(seed, { seconds: SECONDS, copies }));
+      const hot = plans.filter(({ hasHotKeys }) => hasHotKeys === true).slice(0, RUNS);
+      const results = hot.map((plan) => suite.execute(plan, '') as ClusterRunResult);
+      const total = (key: 'hotReads' | 'hotRunReads' | 'undecided'): number =>
+        results.reduce((sum, result) => sum + (result[key] ?? 0), 0);
+      expect(results.filter(({ problem }) => problem !== undefined)).toEqual([]);
+      expect(total('hotReads')).toBeGreaterThan(total('hotRunReads') / 2);
+      expect(total('undecided')).toBe(0);
+    },
+    TIMEOUT_MS,
+  );
+});
