@@ -6,6 +6,7 @@ import type { ServiceProcess } from '../support/service-process.js';
 import { until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { expectAllKeysWork, KEYS, pipelined, startFaultCluster } from './cluster-fault-checks.js';
+import { testHotReads } from './hot-read-cases.js';
 
 fileNeeds('nats-server');
 
@@ -17,6 +18,8 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 const port = (gateway = 0): number => cluster.gateways[gateway].ports.respPort;
+
+testHotReads(() => cluster);
 
 describe('a gateway that is killed', () => {
   it('leaves the other one serving, and restarts on its port', async () => {
