@@ -10,6 +10,7 @@ import { progress } from '../bench/lib/suite.js';
 import { checkCarrier } from './cluster/carrier-check.js';
 import { ChaosCluster } from './cluster/chaos-cluster.js';
 import { levelOf } from './cluster/checked-store.js';
+import { hotShareOf } from './cluster/hot-share.js';
 import { whenHistoryBegun, whenSettled } from './cluster/settled.js';
 import { whenWhole } from './cluster/whole.js';
 import { verify } from './verify/verify.js';
@@ -17,7 +18,7 @@ import { reportText } from './verify/report.js';
 import { ChaosConnection } from './load/chaos-connection.js';
 import { type Client, pinnedClients } from './load/client.js';
 import { Load } from './load/load.js';
-import { keyNames, Workload } from './load/operation.js';
+import { HOT_KEYS, HOT_READ_RATE, keyNames, Workload } from './load/operation.js';
 import { Recorder } from './load/recorder.js';
 import { RestConnection } from './load/rest-connection.js';
 import { StallWatch } from './load/running-time.js';
@@ -43,6 +44,8 @@ const WRITES_BEFORE_FAULTS = 50;
 const MAX_FIRST_WRITES_MS = 60_000;
 /** The longest pause between two rounds of a client without a schedule. */
 const MAX_PAUSE_MS = { operations: 60, transfers: 40 };
+const HOT_CLIENTS_PER_GATEWAY = 2;
+const MAX_HOT_PAUSE_MS = 20;
 const TIERED_DISK_BYTES = 256 * 2 ** 20;
 const LINES_AT_ONCE = 10_000;
 
@@ -82,6 +85,7 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   const production = beginProduction?.({ cluster, journal, nowMs: () => recorder.nowMs() });
   const { findings, notes } = await runLoadAndFaults(options, { cluster, recorder, nemesis, production });
   stalls.stop();
+  notes.push(await hotShareOf(cluster, world));
   if (production !== undefined) findings.push(...(await production.compareArchive(resources)));
   if (options.carrier) {
     const carrier = await checkCarrier(cluster, world);
@@ -158,6 +162,16 @@ async function runLoadAndFaults(
     ],
     rng.fork('load'),
   );
+  // A production run measures its availability and growth under its scheduled clients alone.
+  const hotKeys = production === undefined ? HOT_KEYS : [];
+  const hotCount = production === undefined ? HOT_CLIENTS_PER_GATEWAY * addresses.length : 0;
+  const hotClients = pinnedClients(addresses, hotCount, rng.fork('pauses of hot clients'), MAX_HOT_PAUSE_MS);
+  const hotLoad = new Load(
+    recorder,
+    new Workload(rng.fork('hot workload'), hotKeys, HOT_READ_RATE),
+    [{ clients: hotClients, open: (gateway) => ChaosConnection.open(gateway, recorder) }],
+    rng.fork('hot load'),
+  );
   const transferLoad =
     transfers === 0
       ? undefined
@@ -180,10 +194,11 @@ async function runLoadAndFaults(
     churn?.stop(),
     production?.stop(),
     load.stop(),
+    hotLoad.stop(),
     transferLoad?.stop(),
   ]);
   progress('healed; every key is read');
-  const findings = [...ofChurn, ...ofProduction, ...(await whenWhole(cluster, names, recorder))];
+  const findings = [...ofChurn, ...ofProduction, ...(await whenWhole(cluster, [...names, ...hotKeys], recorder))];
   if (faults.some((kind) => PRESSURE_KINDS.includes(kind))) {
     await whenWritable(cluster, 'ALL').catch((error: Error) => findings.push(`writes at ALL: ${error.message}`));
   }

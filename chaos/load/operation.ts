@@ -22,6 +22,9 @@ const OF_REGISTERS: readonly (readonly [ChaosOperationKind, number])[] = [
   ['delete', 10],
 ];
 const INCREMENT_RATE = 0.6;
+/** Registers that are written so rarely that gateways answer most of their reads themselves. */
+export const HOT_KEYS = ['h0', 'h1', 'h2', 'h3'];
+export const HOT_READ_RATE = 0.995;
 const COUNTERS_SHARE = 4;
 /** The lengths of the filler after the token. Most are short, but some exceed the size of a typical frame. */
 const LENGTHS = [
@@ -45,10 +48,13 @@ export class Workload {
   constructor(
     private readonly rng: SimRng,
     private readonly keys: readonly string[],
+    /** The share of operations that are reads in addition to the usual mix. */
+    private readonly readRate = 0,
   ) {}
 
   next(): Operation {
     const key = this.rng.pick(this.keys);
+    if (this.readRate > 0 && this.rng.chance(this.readRate)) return readOf(key);
     if (!isCounter(key)) return this.onRegister(key);
     return this.rng.chance(INCREMENT_RATE) ? { kind: 'increment', key, argument: 1 } : readOf(key);
   }
