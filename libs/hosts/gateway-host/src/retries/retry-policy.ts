@@ -7,7 +7,7 @@
 export class ConnectionOrder {
   /** The ordinal of the latest answered operation. */
   answered = 0;
-  /** The same by partition, once the connection has read several partitions in one operation. */
+  /** The same by partition, after {@link RetryPolicy.trackByPartition}. */
   answeredIn: Float64Array | undefined = undefined;
   /** By partition, the ordinals of the latest operations whose outcome is unknown. */
   doubts: Map<number, Record<Doubt, number>> | undefined = undefined;
@@ -81,8 +81,11 @@ export class RetryPolicy {
     if (answeredIn !== undefined && ordinal > answeredIn[partition]) answeredIn[partition] = ordinal;
   }
 
-  /** The parts of such a read are answered at different times, so one ordinal for all partitions is not precise enough. */
-  onReadOfSeveralPartitions(connection: ConnectionOrder): void {
+  /**
+   * Call this for a connection whose answers may come out of order. Otherwise a write that waits at its node, as for a revocation,
+   * looks overtaken once its connection has an answer from another partition, and another connection one from the same.
+   */
+  trackByPartition(connection: ConnectionOrder): void {
     connection.answeredIn ??= new Float64Array(this.partitionCount).fill(connection.answered);
   }
 

@@ -45,7 +45,7 @@ it('matches a list of all outcomes: it breaks no order, and fails nothing that i
     fc.property(fc.array(drawn, { minLength: 2, maxLength: 8 }), fc.boolean(), (all, isPrecise) => {
       const policy = new RetryPolicy(2);
       const connections = [new ConnectionOrder(), new ConnectionOrder()];
-      if (isPrecise) for (const connection of connections) policy.onReadOfSeveralPartitions(connection);
+      if (isPrecise) for (const connection of connections) policy.trackByPartition(connection);
       const operations = all.map(({ kind, ...each }, i) => ({
         ...each,
         ...kind,

@@ -128,7 +128,7 @@ export class OperationRepeats {
   noteWithoutTicket(entry: number, partitions: ArrayLike<number>, count: number): void {
     const { flow, storeId } = this.router.fields;
     if (flow === undefined || !this.covers(storeId) || !this.isRead(entry)) return;
-    if (count > 1) this.policy.onReadOfSeveralPartitions(flow.order);
+    if (count > 1) this.policy.trackByPartition(flow.order);
     for (let i = 0; i < count; i++) flow.schedule.reads.add(partitions[i]);
   }
 
@@ -245,7 +245,9 @@ export class OperationRepeats {
   noteAnswered(entry: number, partition: number, ordinal: number): void {
     const { policy } = this;
     const { operations, records } = this.router;
-    const connection = operations.flows[entry]?.order;
+    const flow = operations.flows[entry];
+    const connection = flow?.order;
+    if (flow !== undefined && flow.inFlight > 1) policy.trackByPartition(flow.order);
     policy.onAnswered(connection, partition, ordinal);
     if (operations.multi[entry] === 0) return;
     const header = records.headerOf(entry);
