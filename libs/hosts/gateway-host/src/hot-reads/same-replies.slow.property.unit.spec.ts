@@ -18,7 +18,9 @@ const keysOf = (family: string) => ['a', 'b'].map((name) => `${family}:${name}`)
 const rowsIn = (family: string) => rowsOf(FAMILIES[family].templates);
 const readsIn = (family: string) => rowsIn(family).filter(({ name }) => KEPT.includes(name) || name === 'mget');
 const writesIn = (family: string) =>
-  rowsIn(family).filter(({ name }) => name === 'eval' || (ROWS.get(name).flags.includes('write') && !/^ft/.test(name)));
+  rowsIn(family).filter(
+    ({ name }) => name === 'eval' || (ROWS.get(name).flags.includes('write') && !name.startsWith('ft')),
+  );
 const FAMILY_NAMES = Object.keys(FAMILIES).filter((family) => readsIn(family).length > 0);
 
 /** Returns the commands of one of the row's templates. */
