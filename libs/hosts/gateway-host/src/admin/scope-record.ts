@@ -24,6 +24,8 @@ export class ScopeRecord {
   /** The changes in flight. They can be repeated. */
   pending: readonly ClusterChange[] = [];
   private configuration: UserConfiguration | undefined;
+  /** The users that were served before the feature level had a record. The upgrade does not interrupt them. */
+  private servedEarlier: UserConfiguration | undefined;
   private scopes: ReadonlyMap<string, string> = new Map();
   private mayRemove = false;
   private isUpdating = false;
@@ -37,7 +39,11 @@ export class ScopeRecord {
   update(): void {
     const { users, commands, lifecycle } = this.parts;
     const table = this.parts.routing()?.table;
-    if (table === undefined || !isUsed('keyScopes', table.featureLevel)) return;
+    if (table === undefined) return;
+    if (!isUsed('keyScopes', table.featureLevel)) {
+      this.servedEarlier = users.configuration;
+      return;
+    }
     if (users.configuration !== this.configuration) {
       this.configuration = users.configuration;
       this.scopes = keyScopesOf(users.configuration.users.values(), commands);
@@ -47,7 +53,8 @@ export class ScopeRecord {
     const missing = recorded.has(BLIND_SCOPE) ? [] : [...this.scopes].filter(([, scope]) => !recorded.has(scope));
     const stored = new Set(missing.length === 0 ? [] : keyScopesOf(users.stored, commands).values());
     this.unrecorded.clear();
-    for (const [name, scope] of missing) if (!stored.has(scope)) this.unrecorded.add(name);
+    if (users.configuration !== this.servedEarlier)
+      for (const [name, scope] of missing) if (!stored.has(scope)) this.unrecorded.add(name);
     if (this.isUpdating || lifecycle.isStopping) return;
     const own = new Set(this.scopes.values());
     this.mayRemove &&= [...recorded].some((scope) => !own.has(scope));

@@ -58,6 +58,21 @@ describe('the record of key scopes', () => {
     expect(client.call('SET shop:1 v')).toBe('+OK\r\n');
   });
 
+  it('keeps serving its users while an upgrade raises the feature level', () => {
+    const cluster = formed({ nodes: 1, storage: { featureLevel: 9 } });
+    const gateway = cluster.addGateway('g2', configured({ ann: '~shop:* +@all' }));
+    const held: unknown[] = [];
+    gateway['parts'].scopeRecord['parts'].change = (changes) => held.push(changes);
+    cluster.advance(1_000);
+    const client = cluster.client('g2');
+    expect(client.call('AUTH ann ann', 'SET shop:1 v')).toBe('+OK\r\n+OK\r\n');
+    cluster.cutOff('s1', true);
+    cluster.addStorage('s1');
+    for (let s = 0; s < 120 && held.length === 0; s++) cluster.advance(1_000);
+    expect(held).toHaveLength(1);
+    expect(client.call('SET shop:1 v')).toBe('+OK\r\n');
+  });
+
   it('spans several settings, and covers all keys if the scopes do not fit', () => {
     const { start, recorded } = started();
     const tenants = (count: number) =>
