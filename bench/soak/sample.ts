@@ -15,6 +15,9 @@ export type Sample = Partial<Record<GaugeName, number | undefined>>;
 
 const PROBE_LIMIT_MS = 10_000;
 const SCRAPE_ATTEMPTS = 5;
+/** The 15 minutes that a node can replay, and some time for the checkpoint that precedes them. */
+const REPLAY_WINDOW_MS = 17 * 60_000;
+const EVENT_FILE = /\bevents\/(?:log|checkpoint)\/\w+\.(?:log|ckp)$/;
 
 /** All scrapes come before the first probe, because a probe pauses its process, which the others would report as replication lag. */
 export async function samplesOf(subjects: readonly Subject[]): Promise<Sample[]> {
@@ -71,9 +74,16 @@ function sumIn(page: string, name: string): number | undefined {
   return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value);
 }
 
-/** A file may be deleted between the listing and its `stat`. */
+/** Leaves out the files before the newest checkpoint while the node may keep them to replay a past moment. */
 function folderBytes(folder: string): number {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .map((path) => statSync(join(folder, path), { throwIfNoEntry: false }))
-    .reduce((sum, stats) => sum + (stats?.isFile() === true ? stats.size : 0), 0);
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).flatMap((path) => {
+    // A file may be deleted between the listing and its `stat`.
+    const stats = statSync(join(folder, path), { throwIfNoEntry: false });
+    return stats?.isFile() === true ? [{ path, bytes: stats.size, writtenMs: stats.mtimeMs }] : [];
+  });
+  const savedMs = Math.max(...files.filter(({ path }) => path.endsWith('.ckp')).map(({ writtenMs }) => writtenMs));
+  const keptFromMs = Date.now() - REPLAY_WINDOW_MS;
+  return files
+    .filter(({ path, writtenMs }) => !(EVENT_FILE.test(path) && writtenMs >= keptFromMs && writtenMs < savedMs))
+    .reduce((sum, { bytes }) => sum + bytes, 0);
 }
