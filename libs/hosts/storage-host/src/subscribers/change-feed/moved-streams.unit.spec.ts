@@ -30,6 +30,25 @@ function withStream() {
   return { bench, jetStream, keys, write, move };
 }
 
+it('publishes no value that was erased while JetStream was down', () => {
+  const { bench, jetStream, keys } = withStream();
+  const store = { ...DEFAULT_STORE, replicas: 1, changes: 'values' };
+  const gateway = bench.gateway('s1', 100, 'writer');
+  bench.stores = [store];
+  bench.publishTable();
+  bench.time.advance(100);
+  jetStream.isAway = true;
+  gateway.call(['set', keys[0], 'secret'], ['set', keys[1], 'visible']);
+  bench.time.advance(1_000);
+  bench.stores = [{ ...store, forgetMarkers: [{ database: 0, pattern: keys[0], atMs: bench.time.wallMs() }] }];
+  bench.publishTable();
+  jetStream.isAway = false;
+  bench.time.advance(5_000);
+  expect(jetStream.keys).toEqual(keys.slice(0, 2));
+  expect(jetStream.texts.join()).toContain('visible');
+  expect(jetStream.texts.join()).not.toContain('secret');
+});
+
 describe('JetStream, while unreplicated partitions move', () => {
   it('gets all changes in order, despite an outage', () => {
     const { bench, jetStream, keys, write, move } = withStream();
