@@ -346,5 +346,5 @@ export {
 } from './stores/gathered-prefixes.js';
 export type { GatheredPrefix } from './table/cluster-table.js';
 export { DATABASES_PATH, databasesOf } from './table/databases.js';
-export { ErasedKeys, ERASURE_DELAY_MS, lastMarkerMs } from './stores/erased-keys.js';
+export { DROPPED_STORE_PATTERN, ErasedKeys, ERASURE_DELAY_MS, lastMarkerMs } from './stores/erased-keys.js';
 export { allowsHotReads, hasSameStore } from './stores/hot-stores.js';

@@ -6,7 +6,7 @@ import { type ClusterEvent, namesRequester } from './cluster-event.js';
 import type { ClusterState } from './cluster-state.js';
 import type { ClusterTable, TableStore } from '../table/cluster-table.js';
 import { raiseOfGroups, refusedFactor, withRequestedFactor } from './decide-factors.js';
-import { decideForgetMarker } from './decide-forget-markers.js';
+import { decideForgetMarker, inheritedErasure } from './decide-forget-markers.js';
 import { decideNodeChange } from './decide-node-changes.js';
 import { refusedAs as refused } from './decide-parts.js';
 import { decideScriptChange } from './decide-script-changes.js';
@@ -104,7 +104,7 @@ function decideChange(
     case 'AlterStore':
       return alterStore(table, requestId, change, known.wallMs);
     case 'DropStore':
-      return dropStore(table, requestId, change.name);
+      return dropStore(table, requestId, change.name, known.wallMs);
     case 'ChangeIndex':
       return decideIndexChange(table, requestId, change, known.wallMs);
     case 'Relocate':
@@ -182,12 +182,19 @@ function alterStore(
   return [{ type: 'StoreAltered', store, requestId }, ...raiseOfGroups(table, store, requestId)];
 }
 
-function dropStore(table: ClusterTable, requestId: string, name: string): ClusterEvent | Refusal {
+function dropStore(
+  table: ClusterTable,
+  requestId: string,
+  name: string,
+  wallMs: number,
+): readonly ClusterEvent[] | Refusal {
   if (name === DEFAULT_STORE_NAME) return refused('invalid', `the store "${DEFAULT_STORE_NAME}" cannot be dropped`);
   const store = find(table, name);
-  return store === undefined
-    ? unknownStore(table, name)
-    : { type: 'StoreDropped', id: store.id, name: store.name, requestId };
+  if (store === undefined) return unknownStore(table, name);
+  return [
+    { type: 'StoreDropped', id: store.id, name: store.name, requestId },
+    ...inheritedErasure(table, requestId, store, wallMs),
+  ];
 }
 
 function changeSetting(

@@ -6,6 +6,9 @@ import type { ForgetMarker, StoreDefinition } from './store-definition.js';
 /** A node keeps the files that have erased values for this long, so that the feeds of all stores can catch up. */
 export const ERASURE_DELAY_MS = 15 * 60_000;
 
+/** The pattern of the marker that continues the erasures of dropped stores. It matches no key. */
+export const DROPPED_STORE_PATTERN = '[]';
+
 type MarkedStore = Pick<StoreDefinition, 'forgetMarkers'>;
 
 /** Returns the time of the store's latest marker, or 0. */

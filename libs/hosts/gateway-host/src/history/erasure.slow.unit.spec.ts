@@ -70,6 +70,20 @@ describe('an erasure', () => {
     expect(cluster.erasingNodes).toBe(0);
   });
 
+  it.each(['memory', 'tiered'])('continues in the default store after its %s store is dropped', (engine) => {
+    const cluster = new LeakyCluster({ ...STANDALONE, retentionBytes: 0, store: { replicas: 1 } });
+    const { admin } = cluster;
+    const team = cluster.login();
+    expect(admin.all(`store create team engine ${engine}`, 'set u:1 kept')).toEqual(['OK', 'OK']);
+    team.all('select team', `set u:1 ${SECRET}`, 'del u:1', 'history-forget match u:*');
+    expect(admin.run('store drop team')).toBe('OK');
+    expect(cluster.filesWith(SECRET)).toHaveLength(1);
+    expect(cluster.erasingNodes).toBe(1);
+    expect(JSON.stringify(admin.run('xrange __changes__:default - +'))).toContain('kept');
+    cluster.awaitErasure();
+    expect(cluster.filesWith(SECRET)).toEqual([]);
+  });
+
   it('has ended for good after a restart, and keeps the history of other keys', () => {
     const cluster = new LeakyCluster({ nodes: 1, retentionBytes: 0, store: { replicas: 1, historyMs: 3_600_000 } });
     const { admin } = cluster;

@@ -2,7 +2,7 @@
  * Removes what HISTORY-FORGET has erased from a node's files, in rounds. A round begins a segment, writes a checkpoint once memory
  * has no trace of the values, and later deletes all earlier files. See "Erasing" in docs/internals/storage.md.
  */
-import { ERASURE_DELAY_MS, lastMarkerMs } from '#libs/control/cluster';
+import { DROPPED_STORE_PATTERN, ERASURE_DELAY_MS, lastMarkerMs } from '#libs/control/cluster';
 import type { EventLog } from '#libs/durability/event-log';
 import { startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
@@ -197,7 +197,7 @@ export class NodeErasure {
   private *purgeTier(stores: readonly StoreShards[]): Task<boolean> {
     const { clock } = this.parts.ports;
     const disk = this.parts.stores.tier?.disk;
-    if (disk === undefined || stores.every(({ tier }) => tier === undefined)) return true;
+    if (disk?.hasBegun !== true || !stores.some(mayHaveTieredValues)) return true;
     if (disk.hasGarbage) return false;
     for (let from: Uint8Array | undefined; ;) {
       const beganMs = clock.monotonicMs();
@@ -243,4 +243,8 @@ export class NodeErasure {
     do yield* waitFor((resume) => this.waiting.push(resume));
     while (!isMet());
   }
+}
+
+function mayHaveTieredValues({ tier, definition: { forgetMarkers = [] } }: StoreShards): boolean {
+  return tier !== undefined || forgetMarkers.some(({ pattern }) => pattern === DROPPED_STORE_PATTERN);
 }

@@ -64,10 +64,11 @@ export class ValueDisk {
   fault: DiskError | undefined;
   /** How often {@link readNow} has found no intact value. */
   failedReads = 0;
+  /** Whether this process has had a tiered store. */
+  hasBegun = false;
   private store: OrderedStore | undefined;
   private orphans: OrphanSweep | undefined = new OrphanSweep(this.retention);
   private readonly reclaimer = new SpaceReclaimer();
-  private hasBegun = false;
   /** Also set until a failed write is retried. */
   private isWriting = false;
   private nextId = 1;
