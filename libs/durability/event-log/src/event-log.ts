@@ -21,7 +21,7 @@ import { LogReader } from './reading/log-reader.js';
 import { LogStatistics } from './log-statistics.js';
 import { LogWriter } from './writing/log-writer.js';
 import { settingsOf, type EventLogOptions, type LogSettings, type SyncPolicy } from './options.js';
-import { Recovery } from './recovery/recovery.js';
+import { basesOf, basesWithoutEarlier, Recovery } from './recovery/recovery.js';
 import type { OnDamage, RecoveryReport, RecoveryVisitor } from './recovery/recovery-visitor.js';
 import { MIN_BATCH_BODY_BYTES, SEGMENT_HEADER_BYTES } from './format/segment-format.js';
 import type { SegmentTable } from './segments/segment-table.js';
@@ -63,13 +63,13 @@ export class EventLog {
   open(visitor: RecoveryVisitor, onDamage: OnDamage, done: OpenCallback): void {
     assert(this.phase === 'new', 'a log is opened once');
     this.phase = 'opening';
-    const { newLogId, retentionBytes, retainsAtStart } = this.settings;
+    const { newLogId, retentionBytes, retainsAtStart, trustsEarlierCheckpoints } = this.settings;
     const isRetaining = retainsAtStart || retentionBytes > 0;
     new Recovery(this.disk, this.names, newLogId, isRetaining, visitor, onDamage, (error, recovered) => {
       if (error === undefined) return this.start(recovered, done);
       this.phase = 'closed';
       (done as (error: EventLogError) => void)(error);
-    }).run();
+    }).run(trustsEarlierCheckpoints || onDamage !== 'refuse' ? basesOf : basesWithoutEarlier);
   }
 
   get state(): LogState {

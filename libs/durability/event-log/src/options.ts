@@ -24,6 +24,8 @@ export interface EventLogOptions {
   readonly retentionBytes?: number;
   /** Whether such segments are always kept at startup, so that a reader can pin them and resume. */
   readonly retainsAtStart?: boolean;
+  /** Whether an earlier checkpoint is a whole base for recovery. It is not if it refers to data that has been deleted since. */
+  readonly trustsEarlierCheckpoints?: boolean;
 }
 
 export type LogSettings = Required<EventLogOptions>;
@@ -38,6 +40,7 @@ export function settingsOf(options: EventLogOptions): LogSettings {
     checkpointFactor: 1,
     retentionBytes: 0,
     retainsAtStart: false,
+    trustsEarlierCheckpoints: true,
     ...options,
   };
 }

@@ -250,10 +250,17 @@ export class Recovery {
  * Returns the bases in the order in which to try them. The one that the manifest names comes first, because a newer
  * checkpoint may be complete but not durable. The others follow, newest first.
  */
-function basesOf({ manifest, complete }: FoundLog): readonly Base[] {
+export function basesOf({ manifest, complete }: FoundLog): readonly Base[] {
   const newestFirst = complete.toReversed();
   if (typeof manifest !== 'object') return [...newestFirst, 'nothing'];
   if (manifest.checkpoint === 0) return ['nothing', ...newestFirst];
   const isNamed = ({ number }: FoundCheckpoint): boolean => number === manifest.checkpoint;
   return [...newestFirst.filter(isNamed), ...newestFirst.filter((found) => !isNamed(found)), 'nothing'];
+}
+
+/** As {@link basesOf}, without the checkpoints before the one that the manifest names, or else before the newest. */
+export function basesWithoutEarlier(found: FoundLog): readonly Base[] {
+  const { manifest, complete } = found;
+  const current = typeof manifest === 'object' ? manifest.checkpoint : (complete.at(-1)?.number ?? 0);
+  return basesOf(found).filter((base) => base === 'nothing' || base.number >= current);
 }

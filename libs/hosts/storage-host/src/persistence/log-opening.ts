@@ -109,7 +109,9 @@ export class LogOpening {
     if (table !== undefined) stores.entryHistory?.expect(table);
     // Entry histories may not have read the whole log yet.
     const retainsAtStart = table?.stores.some(({ historyMs }) => historyMs > 0) ?? false;
-    const log = new EventLog(disk, { ...logOptions, retainsAtStart }, nodeLog);
+    // The disk tier keeps only the values of the current checkpoint.
+    const trustsEarlierCheckpoints = [...stores.byId.values()].every(({ tier }) => tier === undefined);
+    const log = new EventLog(disk, { ...logOptions, retainsAtStart, trustsEarlierCheckpoints }, nodeLog);
     stores.remover.isReadingLog = true;
     log.open(restorer, onDamage, (error, report) => {
       if (error?.code === 'declined') return this.explain(restorer, memory, onDamage, done);
