@@ -5,11 +5,10 @@ import { join } from 'node:path';
 import { mock } from 'node:test';
 import { RdbFileWriter } from '#libs/protocol/rdb';
 import { encodeCommand } from '#libs/protocol/resp';
-import { type CheckOptions, runImportCheck, type SourceHooks } from '#libs/tools/import';
-import { openRedisSource } from '#libs/tools/keys';
 import { Rig } from '../../../../test/migration/rig.js';
 import { describeWith, findProgram } from '../../../../test/support/prerequisites.js';
 import { RealRedis } from '../../../../test/support/real-redis.js';
+import { checkWith, expectMemoryEstimate } from './check.support.spec.js';
 import { startImport } from './start-job.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'hc-check-'));
@@ -84,6 +83,18 @@ describe.each(['redis-server', 'redis-server-8', 'valkey-server'])('%s', (progra
     });
 
     if (program !== 'redis-server-8') return;
+    it('would lose the function libraries that its user may not list', async () => {
+      await run('ACL SETUSER mover on >pw ~* +@read +@connection +info');
+      const restricted = url.replace('//', '//mover:pw@');
+      expect((await check(restricted)).code).toBe(0);
+      await server.run([['FUNCTION', 'LOAD', "#!lua name=a\nredis.register_function('f', function() end)"]]);
+      expect(await check(restricted)).toEqual({
+        code: 1,
+        output: expect.stringContaining('Problem: 1 function library would be left out'),
+      });
+      expect((await check(restricted, { skipFunctions: true })).code).toBe(0);
+    });
+
     it('has its unsupported types and commands counted, also in its files', async () => {
       await run('CONFIG SET appendonly yes appendfsync always');
       while ((await info(/aof_rewrite_in_progress:(\d)/)) !== '0');
@@ -152,11 +163,6 @@ describe('files', () => {
 });
 
 describe('with a target', () => {
-  const opener = (source: Rig) => (hooks: SourceHooks) =>
-    openRedisSource(source.server, { retryMs: 0, serverAt: () => source.server, ...hooks });
-  const checkWith = (target: Rig, source: Rig, options: Partial<CheckOptions> = {}) =>
-    runImportCheck(target.job, { source: opener(source), store: 'default', hasTarget: true, ...options });
-
   it("lists what the target would refuse, names the source's indexes, and writes nothing", async () => {
     const [source, target] = [new Rig('cluster', { databases: 20 }), new Rig()];
     source.call(
@@ -185,22 +191,5 @@ describe('with a target', () => {
     expect(target.output).toContain('has no store other');
   });
 
-  it.each([
-    ['strings', "'SET', 'key:' .. i, text"],
-    ['small hashes', "'HSET', 'key:' .. i % 2000, 'field:' .. i, text"],
-    ['a hash', "'HSET', 'key', 'field:' .. i, text"],
-    ['a set', "'SADD', 'key', text"],
-    ['a sorted set', "'ZADD', 'key', i, text"],
-    ['a list', "'RPUSH', 'key', text"],
-    ['a stream', "'XADD', 'key', i .. '-0', 'field', text"],
-  ])('estimates the memory of %s within a quarter', async (_, words) => {
-    const rig = new Rig('standalone');
-    const script = `for i = 1, 20000 do local text = 'a text of about forty bytes, number ' .. i redis.call(${words}) end`;
-    expect(rig.call(['EVAL', script, '0'])).toBe('$-1\r\n');
-    rig.advance(2_000);
-    await checkWith(rig, rig, { hasTarget: false });
-    const estimate = Number(/about ([\d.]+) MiB/.exec(rig.output)![1]) * 2 ** 20;
-    const used = Number(/used_bytes\r\n:(\d+)/.exec(rig.call('HSTATS default'))![1]);
-    expect(Math.abs(estimate / used - 1)).toBeLessThan(0.25);
-  });
+  it('estimates the memory of a list within a quarter', () => expectMemoryEstimate("'RPUSH', 'key', text"));
 });

@@ -20,7 +20,7 @@ import { Scope } from '../replay/scope.js';
 import { countKeys } from '../replay/target-keys.js';
 import { DataCheck } from './data-check.js';
 import { Findings } from './findings.js';
-import { checkSettings, checkUsedCommands, type DirectiveCheck } from './server-check.js';
+import { checkHiddenLibraries, checkSettings, checkUsedCommands, type DirectiveCheck } from './server-check.js';
 
 const MIB = 1024 * 1024;
 
@@ -44,8 +44,7 @@ export async function runImportCheck(job: Job, options: CheckOptions): Promise<v
   const findings = new Findings();
   const target = options.hasTarget ? await Connection.open(job.server, job) : undefined;
   try {
-    if (options.server !== undefined) await checkServer(job, options.server, findings);
-    else findings.note('Only a running Redis or Valkey tells its settings, its users and the commands of its clients.');
+    await checkServer(job, options, findings);
     const data = new DataCheck(findings, (target && (await maxValueBytesOf(target))) ?? BOUNDS.maxValueBytes);
     const survey = await readSource(job, options, data, findings);
     const later = data.commands > 0 ? `, without the effect of ${counted(data.commands, 'later command')}` : '';
@@ -62,13 +61,19 @@ export async function runImportCheck(job: Job, options: CheckOptions): Promise<v
   findings.report(job.reporter);
 }
 
-async function checkServer(job: Job, server: NonNullable<CheckOptions['server']>, findings: Findings): Promise<void> {
+async function checkServer(job: Job, { server, skipFunctions }: CheckOptions, findings: Findings): Promise<void> {
+  if (server === undefined)
+    return findings.note(
+      'Only a running Redis or Valkey tells its settings, its users and the commands of its clients.',
+    );
   const topology = await Topology.discover(server.seed, server.at);
   const options = { retryMs: job.retryMs, signal: job.signal, interruption: job.interruption };
   for (const share of topology.shares) {
     await Connection.use(topology.primaryOf(share), options, async (node) => {
       await checkUsedCommands(node, findings);
-      if (share.index === 0) await checkSettings(node, server.checkDirectives, findings);
+      if (share.index > 0) return;
+      await checkSettings(node, server.checkDirectives, findings);
+      if (skipFunctions !== true) await checkHiddenLibraries(node, findings);
     });
   }
 }

@@ -1,7 +1,7 @@
 /** Checks what only a running server tells: the commands that its clients use, its settings and its users. */
 import { fieldsOf, listOf, textOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
-import type { Connection } from '#libs/tools/client';
+import { type Connection, counted } from '#libs/tools/client';
 import { hasCommand } from '../replay/share.js';
 import type { Findings } from './findings.js';
 
@@ -34,6 +34,17 @@ export async function checkSettings(node: Connection, check: DirectiveCheck, fin
   ]);
   for (const error of errors) findings.problem(error);
   if (unknown.length > 0) findings.note(`HyperCache does not know these directives: ${unknown.toSorted().join(', ')}.`);
+}
+
+/** An import only warns if it may not list the libraries. INFO tells whether there are any. */
+export async function checkHiddenLibraries(node: Connection, findings: Findings): Promise<void> {
+  const reply = await node.reply(['FUNCTION', 'LIST']);
+  if (!(reply instanceof RespError)) return;
+  const memory = textOf((await ask(node, ['INFO', 'memory'], findings)) ?? '');
+  const count = Number(/^number_of_libraries:(\d+)/m.exec(memory)?.[1] ?? 0);
+  if (count === 0) return;
+  const libraries = counted(count, 'function library', 'function libraries');
+  findings.problem(`${libraries} would be left out; allow FUNCTION LIST, or pass --skip-functions`);
 }
 
 /** Hosted services and restricted users refuse some commands. */
