@@ -45,6 +45,8 @@ it('keeps expiries, matches renamed keys, and names the stores that it leaves ou
   await expect(world.backup(atMs, { storeNames: ['cold'] })).rejects.toThrow('no store is left');
   await expect(world.backup(atMs, { storeNames: ['other'] })).rejects.toThrow('the log has no store other');
   await expect(world.backup(atMs, { nodes: ['st1/events'] })).rejects.toThrow('holds no log');
+  for (const node of ['absent', 'st1/stores.table'])
+    await expect(world.backup(atMs, { nodes: [node] })).rejects.toThrow('is not a folder; give the data folder');
 });
 
 it('lists each deletion and flush once, with a time before it, also beside steady deletions', async () => {
@@ -110,6 +112,7 @@ it('names the earliest moment, which then works', async () => {
   });
   world.copyFolders();
   await expect(world.backup(world.nowMs - 60_000)).rejects.toThrow('the earliest moment is 2026-01-01T00:00:0');
+  await expect(world.backup(Math.floor(world.nowMs / 1_000))).rejects.toThrow('looks like Unix seconds');
   const atMs = world.mark();
   world.call(mset(KEYS, 'v'.repeat(1_000)), mset(KEYS), 'SAVE');
   world.wait(100);

@@ -1,5 +1,5 @@
 /** The data folders of `backup --from-log`. All their files are opened first, because running nodes keep changing them. */
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { FrozenFolder } from '#libs/adapters/disk-files';
 import type { ClusterTable } from '#libs/control/cluster';
@@ -48,14 +48,12 @@ export function replay(folder: FrozenFolder, atMs: number, visitor: PastVisitor)
 /** The launcher has a folder for each node. */
 function nodeFoldersIn(path: string): string[] {
   const hasLog = (folder: string): boolean => existsSync(join(folder, TABLE_FILE));
-  const found = hasLog(path)
-    ? [path]
-    : readdirSync(path)
-        .map((name) => join(path, name))
-        .filter(hasLog);
+  if (hasLog(path)) return [path];
+  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  const found = (isFolder ? readdirSync(path) : []).map((name) => join(path, name)).filter(hasLog);
   if (found.length > 0) return found;
   throw new ToolError(
-    `${path} holds no log; give the data folder of a standalone server, a storage node or the launcher`,
+    `${path} ${isFolder ? 'holds no log' : 'is not a folder'}; give the data folder of a standalone server, a storage node or the launcher`,
   );
 }
 

@@ -2,6 +2,7 @@
 import type { FrozenFolder } from '#libs/adapters/disk-files';
 import { type CutKey, listedFields } from '#libs/commands';
 import { type ClusterTable, databasesOf, type TableStore } from '#libs/control/cluster';
+import { isoText, secondsHint } from '#libs/data/history';
 import type { PastVisitor } from '#libs/durability/event-log';
 import type { Codec } from '#libs/foundation/ports';
 import {
@@ -95,9 +96,11 @@ async function readWhole(
   return lost === undefined;
 }
 
-function checkPlan({ table, missing, earliestMs }: MomentPlan): void {
+function checkPlan({ table, atMs, missing, earliestMs }: MomentPlan): void {
   if (earliestMs !== undefined)
-    throw new ToolError(`the log does not reach back so far; the earliest moment is ${isoText(earliestMs)}`);
+    throw new ToolError(
+      `the log does not reach back so far; the earliest moment is ${isoText(earliestMs)}${secondsHint(atMs)}`,
+    );
   if (missing.length === 0) return;
   const listed =
     missing.slice(0, MAX_LISTED.partitions).join(', ') + (missing.length > MAX_LISTED.partitions ? ', ...' : '');
@@ -162,8 +165,4 @@ function eventText({ isFlush, keys, prefixes, firstMs, lastMs }: DeletionMoment)
     ([prefix, count]) => `${keyText(Buffer.from(`${prefix}*`, 'latin1'))} ${count.toLocaleString('en-US')}`,
   );
   return `${counted(keys, 'key')} deleted in ${((lastMs - firstMs) / 1_000).toFixed(1)} s (${texts.join(', ')})`;
-}
-
-function isoText(ms: number): string {
-  return new Date(ms).toISOString();
 }
