@@ -4,28 +4,47 @@
  */
 import { type BlockingPlan, type Request, requestOfWords, type StorageCommand, wordsOf } from '#libs/commands';
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
-import { BOUNDS, errorText } from '#libs/foundation/kernel';
+import { assert, BOUNDS, errorText } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
-import { decodeWaiters, encodeWaiters, FRAME_TYPES, type WaiterAddress } from '#libs/protocol/wire';
+import {
+  decodeWaiters,
+  encodeAttempt,
+  encodeWaiters,
+  FRAME_TYPES,
+  type Introduction,
+  type WaiterAddress,
+} from '#libs/protocol/wire';
 import type { GatewayBase } from '../context/gateway-base.js';
 import { hasSameRoute } from '../in-flight/partition-routes.js';
+import type { NearFilters } from '../near-filter/near-filters.js';
+import type { OperationRouter } from '../routing/operation-router.js';
+import { KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { WAITS } from '../sessions/schedule.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
-import { AttemptSender, type AttemptSenderParts, type RequestFields, requestOf } from './attempt-sender.js';
+import { RequestKeys } from '../sessions/request-keys.js';
 import {
   BlockedCommand,
   type BlockedCommandHost,
   type BlockedRequest,
   type OpenAttempt,
+  requestOf,
   Target,
 } from './blocked-command.js';
 import { SpanningCommand } from './spanning-command.js';
 
 /** How long a gateway that is stopping retries unknown outcomes. */
 const STOPPING_RECOVERY_MS = 3_000;
+const KEYS = new RequestKeys();
 
-export interface BlockedClientsParts extends GatewayBase, AttemptSenderParts {
+/** The operation fields of the client's request. */
+type RequestFields = Pick<OperationRouter['fields'], 'flags' | 'database' | 'storeId' | 'trace'> & {
+  readonly author: Introduction | undefined;
+};
+
+export interface BlockedClientsParts extends GatewayBase {
+  readonly router: OperationRouter;
+  readonly near: NearFilters;
   readonly connections: { unblock(session: GatewaySession): void };
   /** Runs a command as a transaction. The sink gets its reply, possibly before the call returns. */
   readonly transact: (request: BlockingRequest & Pick<RequestFields, 'flags' | 'trace'>) => void;
@@ -63,15 +82,12 @@ export class BlockedClients implements BlockedCommandHost {
   private readonly freeSlots: number[] = [];
   /** The waiters that have ended in this turn, by the id of a primary that may have them registered. */
   private readonly cancellations = new Map<string, WaiterAddress[]>();
-  private readonly sender: AttemptSender;
   private routing: RoutingTable | undefined;
   private lastNumber = 0;
   private bytes = 0;
   private isStopping = false;
 
-  constructor(private readonly parts: BlockedClientsParts) {
-    this.sender = new AttemptSender(parts);
-  }
+  constructor(private readonly parts: BlockedClientsParts) {}
 
   /** The commands that are blocked, or whose last attempt is not resolved yet. */
   get count(): number {
@@ -185,11 +201,17 @@ export class BlockedClients implements BlockedCommandHost {
     this.parts.turn.open();
   }
 
+  /** An attempt waits while the router is full, or while it would overtake a deferred operation. */
   send(blocked: BlockedCommand, open: OpenAttempt): boolean {
     const { target, mode, number, expiresAtMs } = open;
-    const { ports, router, member } = this.parts;
-    const { clock } = ports;
+    const { bytes, partitions } = target;
+    const { clock, router, member, near, commands } = this.parts;
     const { waiter, slot, sinceMs, fields, isAnswered } = this.entries.get(blocked)!;
+    const session = isAnswered ? undefined : blocked.asked.session;
+    // A standalone server holds other operations until its waiters are served, so their bytes must not delay an attempt.
+    const isFull = router.options.mode === 'standalone' ? !router.hasCapacity(1) : router.isSaturated;
+    if (isFull || session?.flow.isDeferring === true) return false;
+    if (partitions.length > 1 && partitions.some((partition) => router.routes.isHeld(partition))) return false;
     const sender = { gatewayId: router.options.nodeId, incarnation: member.incarnation };
     const attempt = { ...sender, mode, number, waiter, slot, sinceMs, expiresAtMs, target: target.index };
     const sink: ReplySink = {
@@ -199,9 +221,20 @@ export class BlockedClients implements BlockedCommandHost {
       onReply: (_position, buffer, offset, length) =>
         blocked.onReply(open, buffer.subarray(offset, offset + length), clock.monotonicMs()),
     };
-    const session = isAnswered ? undefined : blocked.asked.session;
-    const outgoing = { bytes: target.bytes, attempt, fields, session, sink, nowMs: clock.monotonicMs() };
-    return this.sender.send(outgoing, target.partitions);
+    const command = commands.lookup(requestOf(bytes))!;
+    // Renewals would add to the request's trace without bound.
+    const trace = mode === 'first' || mode === 'probe' ? fields.trace : undefined;
+    router.prepare(command.id, fields.flags, fields.storeId, fields.database, session?.flow);
+    router.setCommand(encodeAttempt(bytes, attempt));
+    router.setCaller(trace, undefined, fields.author && router.authors.keep(fields.author));
+    if (mode !== 'renew' && mode !== 'probe' && command.flags.includes('denyoom'))
+      near.noteAny(fields.storeId, partitions);
+    if (session !== undefined && command.flags.includes('write')) {
+      if (session.reads !== undefined) router.reads.beforeWrite(session);
+      for (const partition of partitions) session.noteWrite(partition);
+    }
+    router.sendMulti(sink, 0, partitions, clock.monotonicMs());
+    return true;
   }
 
   transact(blocked: BlockedCommand, request: Request): void {
@@ -260,7 +293,7 @@ export class BlockedClients implements BlockedCommandHost {
 
   partitionsOf(blocked: BlockedCommand, { bytes }: Target): readonly number[] {
     const command = this.parts.commands.lookup(requestOf(bytes)) as StorageCommand;
-    return this.sender.partitionsOf(this.entries.get(blocked)!.fields.storeId, command, bytes) as number[];
+    return this.findPartitions(this.entries.get(blocked)!.fields.storeId, command, bytes) as number[];
   }
 
   private unregister(blocked: BlockedCommand): void {
@@ -293,11 +326,19 @@ export class BlockedClients implements BlockedCommandHost {
     const targets: Target[] = [];
     for (const words of requests) {
       const bytes = encodeCommand(words);
-      const partitions = this.sender.partitionsOf(storeId, command, bytes);
+      const partitions = this.findPartitions(storeId, command, bytes);
       if (typeof partitions === 'string') return partitions;
       targets.push(new Target(targets.length, bytes, partitions));
     }
     return targets;
+  }
+
+  /** Returns the distinct partitions of a request's keys, or an error text if a key is too long. */
+  private findPartitions(storeId: number, command: StorageCommand, bytes: Uint8Array): number[] | string {
+    const { routing } = this.parts.router;
+    assert(routing !== undefined, 'a command blocks only with a cluster table');
+    const { hasLongKey, partitions, count } = KEYS.find(routing, storeId, command, requestOf(bytes));
+    return hasLongKey ? KEY_TOO_LONG : [...new Set(partitions.subarray(0, count))];
   }
 
   private cancel(nodeId: string, address: WaiterAddress): void {

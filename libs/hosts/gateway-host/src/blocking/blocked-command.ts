@@ -5,12 +5,11 @@
  */
 import { type ClientWait, isNilReply, type Request, type StorageCommand, wordsOf } from '#libs/commands';
 import { BOUNDS, classifyError, errorCodeOf, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import { decodeReply, encodeCommand } from '#libs/protocol/resp';
+import { decodeReply, encodeCommand, RequestScanner } from '#libs/protocol/resp';
 import { type AttemptMode, BLOCKED_REPLY, READY_REPLY, splitResult } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { errorLine } from '../sessions/reply-sink.js';
-import { requestOf } from './attempt-sender.js';
 import type { SpanningCommand } from './spanning-command.js';
 
 const PLUS = 0x2b;
@@ -18,6 +17,13 @@ const MINUS = 0x2d;
 const FAILOVER_ERRORS = new Set(['TRYAGAIN', 'TIMEOUT']);
 const NO_REPLY = new Uint8Array(0);
 const NIL = { 2: latin1Bytes('*-1\r\n'), 3: latin1Bytes('_\r\n') } as const;
+const SCANNER = new RequestScanner();
+
+/** Parses a command that the gateway has encoded itself. The result is valid until the next call. */
+export function requestOf(bytes: Uint8Array): Request {
+  SCANNER.scan(bytes, 0, bytes.length);
+  return SCANNER;
+}
 
 /** One request of the command's plan, or the request that undoes its result. */
 export class Target {
