@@ -1,13 +1,5 @@
 import type { CommandTable, StoreDropPlan } from '#libs/commands';
-import {
-  type Requester,
-  NO_NODE,
-  type ChangeOutcome,
-  type ClusterChange,
-  type ClusterTable,
-  type RoutingTable,
-  type TableStore,
-} from '#libs/control/cluster';
+import { type ClusterTable, NO_NODE, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { assert, errorText } from '#libs/foundation/kernel';
 import type { BusMessage, BusSubscription, ClientSocketHandler } from '#libs/foundation/ports';
 import { type ClusterMemberHost, QuietTimers } from '#libs/hosts/cluster-member';
@@ -16,6 +8,7 @@ import type { GatewayClusterView } from './admin/gateway-cluster-view.js';
 import type { GatewayInfo } from './admin/gateway-info.js';
 import type { GatewaySettings } from './admin/gateway-settings.js';
 import type { GatewayFeeds } from './change-feed/gateway-feeds.js';
+import type { ChangeCluster } from './context/gateway-base.js';
 import type { GatewayPorts } from './context/gateway-ports.js';
 import type { GatewayOptions, GatewayTuning } from './context/options.js';
 import type { GatewayStatistics } from './context/statistics.js';
@@ -67,6 +60,8 @@ export class GatewayHost {
   /** Logins and permission checks for callers of {@link execute}. */
   readonly callers: Callers;
   readonly commands: CommandTable;
+  /** Asks the coordinator to apply changes atomically. On success, calls back once this gateway's table contains them. */
+  readonly change: ChangeCluster;
   /** The handler that a RESP listener calls for its client connections. */
   readonly sockets: ClientSocketHandler<GatewaySession>;
   /** The handler for the Sentinel port. Undefined if the gateway has none. */
@@ -111,6 +106,7 @@ export class GatewayHost {
     this.questions = parts.questions;
     const { connections } = parts;
     this.commands = commands;
+    this.change = parts.change;
     this.sentinel = options.sentinel && new SentinelServer(parts.view.sentinels, parts.options, options.sentinel);
     this.callers = new Callers(connections.users, commands, ports.clock);
     this.applyRefusals();
@@ -366,14 +362,6 @@ export class GatewayHost {
     session.permissions = options.user === undefined ? undefined : users.permissionsOf(options.user);
   }
 
-  /**
-   * Asks the coordinator to apply the changes atomically. On success, calls back once this gateway's own table contains
-   * them.
-   */
-  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void, requester?: Requester): void {
-    this.parts.change(changes, onOutcome, requester);
-  }
-
   storeDrop(name: string): StoreDropPlan {
     return this.parts.userStorage.storeDrop(name);
   }
@@ -417,7 +405,7 @@ export class GatewayHost {
     this.parts.tracking.sweep(nowMs);
     this.parts.redirects.sweep(nowMs);
     this.pubsub.sweep(nowMs);
-    this.parts.cursors.sweep(nowMs);
+    this.parts.cursors.table.sweep(nowMs);
     connections.sweep(nowMs);
   }
 
@@ -504,6 +492,6 @@ export class GatewayHost {
     blocked.onTable(routing, ({ session, command, request }) =>
       context.refusalOf(session, command, request, ports.clock.wallMs()),
     );
-    cursors.closeOrphans((name) => connections.users.has(name));
+    cursors.table.closeOrphans((name) => connections.users.has(name));
   }
 }

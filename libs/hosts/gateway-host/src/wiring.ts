@@ -67,9 +67,7 @@ import { LoadingPhase } from './health/loading-phase.js';
 import { HotReads } from './hot-reads/hot-reads.js';
 import { NearFilters } from './near-filter/near-filters.js';
 import { ClusterPause } from './pause/cluster-pause.js';
-import { HeldCommands } from './pause/held-commands.js';
 import { PauseGate } from './pause/pause-gate.js';
-import { hasWritesInFlight } from './pause/writes-in-flight.js';
 import { PubSub } from './pubsub/pubsub.js';
 import { QueueGatherer } from './relocation/queue-gatherer.js';
 import { RelocationGate } from './relocation/relocation-gate.js';
@@ -351,7 +349,7 @@ function wireDataPath(base: Base): DataPath {
 
 function wireAdmin(base: Base, dataPath: DataPath): Admin {
   const { crossPartition, submitter, router, nearFilters, pubsub, diagnostics, connections } = dataPath;
-  const { ports, options, subjects, statistics, turn, member, routing, stores, localTraces } = base;
+  const { ports, options, subjects, statistics, turn, routing, stores, localTraces } = base;
   const { control, data, clock, timers, logger } = base;
   const isConnected = (): boolean => control.status === 'connected' && data.status === 'connected';
   const sentinels = new SentinelGroup({ ...base, silenceMs: MISSED_HEARTBEATS * options.heartbeatMs, isConnected });
@@ -374,7 +372,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     nearFilters.resetCounters();
     diagnostics.resetStatistics();
   };
-  const reports = new StorageReports(clock, routing, (nodeId) => member.extensions.isBusy(nodeId, clock.monotonicMs()));
+  const reports = new StorageReports(base);
   const source = ports.settings ?? NO_SETTINGS;
   const settings = new GatewaySettings(
     options,
@@ -390,12 +388,21 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     change: (requested, onOutcome) => change(requested, onOutcome),
   });
   const scriptCalls = new ScriptItems(scripts, ports);
-  const pausing = wirePause(base, dataPath, scriptCalls);
+  const pauseGate = new PauseGate({
+    ...base,
+    ...dataPath,
+    scriptCalls,
+    kindOf: ({ socket }) => {
+      if (!(socket instanceof InternalClient)) return 'connection';
+      return socket.options.isNested === true ? 'nested' : 'caller';
+    },
+  });
+  const clientPause = new ClusterPause({ ...base, gate: pauseGate });
   const loading = new LoadingPhase(options.maxLoadingMs);
   const info = new GatewayInfo({
     ...base,
     loading,
-    pause: pausing.pauseGate,
+    pause: pauseGate,
     scripts,
     view,
     reports,
@@ -410,18 +417,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
   });
   const nodeStats = new NodeStatsRequests({ ...base, router, reports, isSilent: (nodeId) => view.isSilent(nodeId) });
   diagnostics.advisor.fetchNodes = (done) => nodeStats.fetch(false, (stats) => done(nodeMemoryOf(stats, stores())));
-  const changes = new ClusterChanges({
-    ...base,
-    durabilityObstacle: () => view.durabilityObstacle(),
-    orderedStoreObstacle: () => view.orderedStoreObstacle(base.ports.orderedFault),
-    tracing: { telemetry: base.ports.telemetry, localTraces },
-    bus: control,
-    subject: subjects.change,
-    timing: options,
-    extensionMs: () => member.extensions.extensionFor([], clock.monotonicMs()),
-    requestTable: () => member.requestTable(),
-    foreignClusterId: () => view.foreignClusterId(),
-  });
+  const changes = new ClusterChanges({ ...base, view });
   const change: ChangeCluster = (requested, onOutcome, requester) =>
     changes.request(
       requested,
@@ -459,26 +455,9 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     scripts,
     scriptCalls,
     change,
-    ...pausing,
+    pauseGate,
+    clientPause,
   };
-}
-
-function wirePause(base: Base, dataPath: DataPath, scriptCalls: ScriptItems): Pick<Admin, 'pauseGate' | 'clientPause'> {
-  const { commands } = base;
-  const { connections, blocked } = dataPath;
-  const paths = { ...dataPath, commands, scriptCalls };
-  const gate = new PauseGate({
-    ...base,
-    commands: new HeldCommands(scriptCalls),
-    connections,
-    blocked,
-    kindOf: ({ socket }) => {
-      if (!(socket instanceof InternalClient)) return 'connection';
-      return socket.options.isNested === true ? 'nested' : 'caller';
-    },
-    hasWritesInFlight: () => hasWritesInFlight(paths),
-  });
-  return { pauseGate: gate, clientPause: new ClusterPause({ ...base, gate }) };
 }
 
 function wireLongRunning(

@@ -18,17 +18,10 @@ import {
   type StoreDefinition,
 } from '#libs/control/cluster';
 import { hexText, unlessMalformed } from '#libs/foundation/kernel';
-import {
-  type Bus,
-  formatTraceparent,
-  type RequestOutcome,
-  type Span,
-  SPANS,
-  type Telemetry,
-  type TimerHandle,
-} from '#libs/foundation/ports';
+import { formatTraceparent, type RequestOutcome, type Span, SPANS, type TimerHandle } from '#libs/foundation/ports';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
+import type { GatewayClusterView } from './gateway-cluster-view.js';
 
 /** The limit on requests in progress at one gateway. Further requests are refused. */
 export const MAX_PENDING_CHANGES = 64;
@@ -39,21 +32,9 @@ export const ATTEMPT_MS = 2 * NO_QUORUM_AFTER_MS;
 const REQUEST_ID_BYTES = 16;
 const MAY_FOLLOW = 'the outcome is unknown: the change may be made once they have a leader again';
 
-export interface ClusterChangesParts extends Pick<GatewayBase, 'clock' | 'timers' | 'rng' | 'routing'> {
-  readonly bus: Bus;
-  readonly subject: string;
-  readonly tracing?: { readonly telemetry: Telemetry; readonly localTraces: LocalTraces };
-  /** The timeout can change at run time. */
-  readonly timing: { readonly requestTimeoutMs: number };
-  /** The time to add to the timeout, because this process was stalled. */
-  extensionMs?(): number;
-  requestTable(): void;
-  /** Returns why no store can be durable here, which the table does not show. */
-  durabilityObstacle?(): string | undefined;
-  /** Returns why no store can have a history or a tier here. */
-  orderedStoreObstacle?(): string | undefined;
-  /** Returns the id of another cluster with the same name, if that cluster has a leader and this one has none. */
-  foreignClusterId(): string | undefined;
+export interface ClusterChangesParts extends GatewayBase {
+  readonly localTraces: LocalTraces;
+  readonly view: GatewayClusterView;
 }
 
 interface PendingChange {
@@ -87,11 +68,11 @@ export class ClusterChanges {
 
   /** Changes are rare, so all are traced. The span names their types, but no values. */
   private startSpan(changes: readonly ClusterChange[]): Span | undefined {
-    const { tracing, subject } = this.parts;
-    if (tracing?.telemetry.enabled !== true) return undefined;
-    return tracing.telemetry.startSpan(SPANS.clusterChange, 'client', tracing.localTraces.current?.sample(), {
+    const { ports, localTraces, subjects } = this.parts;
+    if (!ports.telemetry.enabled) return undefined;
+    return ports.telemetry.startSpan(SPANS.clusterChange, 'client', localTraces.current?.sample(), {
       'messaging.system': 'nats',
-      'messaging.destination.name': subject,
+      'messaging.destination.name': subjects.change,
       'hypercache.changes': [...new Set(changes.map(({ type }) => type))].join(),
     });
   }
@@ -100,13 +81,13 @@ export class ClusterChanges {
     { changes, requester, traceparent }: Omit<ChangeRequest, 'clusterId' | 'requestId'>,
     onOutcome: (outcome: ChangeOutcome) => void,
   ): void {
-    const { clock, rng, timing } = this.parts;
+    const { clock, rng, options, view } = this.parts;
     const table = this.parts.routing()?.table;
     if (table === undefined) return onOutcome(refused('unavailable', 'this gateway has no cluster table yet'));
     const fault = this.obstacleTo(changes) ?? faultOf(table, changes);
     if (fault !== undefined) return onOutcome(refused('invalid', fault));
     const { clusterId } = table;
-    const foreignId = this.parts.foreignClusterId();
+    const foreignId = view.foreignClusterId();
     // The coordinators of the other cluster would ignore the request.
     if (foreignId !== undefined) return onOutcome(refused('no-quorum', foreignText(clusterId, foreignId)));
     if (this.pending.size >= MAX_PENDING_CHANGES) {
@@ -121,18 +102,18 @@ export class ClusterChanges {
       if (!(error instanceof RangeError)) throw error;
       return onOutcome(refused('invalid', error.message));
     }
-    const deadlineMs = clock.monotonicMs() + timing.requestTimeoutMs;
+    const deadlineMs = clock.monotonicMs() + options.requestTimeoutMs;
     const change = { bytes, deadlineMs, onOutcome, mayBeDone: false, awaits: undefined, timer: undefined };
     this.pending.add(change);
     this.send(change);
   }
 
   private obstacleTo(changes: readonly ClusterChange[]): string | undefined {
-    const { parts } = this;
+    const { view, ports } = this.parts;
     const definitions = changes.map(storeSettingsOf);
-    const obstacle = definitions.some(({ durable }) => durable) ? parts.durabilityObstacle?.() : undefined;
+    const obstacle = definitions.some(({ durable }) => durable) ? view.durabilityObstacle() : undefined;
     if (obstacle !== undefined) return `durable true: ${obstacle}`;
-    return definitions.some(needsOrderedStore) ? parts.orderedStoreObstacle?.() : undefined;
+    return definitions.some(needsOrderedStore) ? view.orderedStoreObstacle(ports.orderedFault) : undefined;
   }
 
   /** Call this when the gateway receives a newer table. */
@@ -143,10 +124,17 @@ export class ClusterChanges {
   }
 
   private send(change: PendingChange): void {
-    const { bus, clock, subject } = this.parts;
-    const leftMs = change.deadlineMs + (this.parts.extensionMs?.() ?? 0) - clock.monotonicMs();
+    const { control, subjects } = this.parts;
+    const leftMs = this.leftMs(change);
     if (leftMs <= 0) return this.giveUp(change);
-    bus.request(subject, change.bytes, Math.min(leftMs, ATTEMPT_MS), (outcome) => this.onAnswer(change, outcome));
+    const timeoutMs = Math.min(leftMs, ATTEMPT_MS);
+    control.request(subjects.change, change.bytes, timeoutMs, (outcome) => this.onAnswer(change, outcome));
+  }
+
+  /** The deadline is extended if this process was stalled. */
+  private leftMs({ deadlineMs }: PendingChange): number {
+    const nowMs = this.parts.clock.monotonicMs();
+    return deadlineMs + this.parts.extensions.extensionFor([], nowMs) - nowMs;
   }
 
   private onAnswer(change: PendingChange, outcome: RequestOutcome): void {
@@ -169,11 +157,11 @@ export class ClusterChanges {
   }
 
   private await(change: PendingChange, tableVersion: number): void {
-    const { clock, routing, requestTable } = this.parts;
+    const { routing, member } = this.parts;
     if ((routing()?.tableVersion ?? 0) >= tableVersion) return this.finish(change, { ok: true, tableVersion });
     change.awaits = tableVersion;
-    requestTable();
-    this.later(change, change.deadlineMs + (this.parts.extensionMs?.() ?? 0) - clock.monotonicMs(), () =>
+    member.requestTable();
+    this.later(change, this.leftMs(change), () =>
       this.finish(change, refused('timeout', 'the change was made, but this gateway has not heard of it in time')),
     );
   }

@@ -11,7 +11,7 @@ import {
   type TableSetting,
 } from '#libs/control/cluster';
 import { ManualNetwork, SeededRng } from '#libs/testing/test-ports';
-import { ATTEMPT_MS, ClusterChanges, MAX_PENDING_CHANGES } from './cluster-changes.js';
+import { ATTEMPT_MS, ClusterChanges, type ClusterChangesParts, MAX_PENDING_CHANGES } from './cluster-changes.js';
 
 const SUBJECT = 'hc.t.v1.ctl.change';
 const TABLE = { clusterId: 'c1', stores: [], settings: [] as TableSetting[] } as unknown as ClusterTable;
@@ -35,17 +35,19 @@ function start({ isThere = true } = {}) {
   if (isThere) appear();
   const state = { tableVersion: 3, tablesAskedFor: 0 };
   const changes = new ClusterChanges({
-    bus: network.bus(),
+    control: network.bus(),
     clock: time,
     timers: time,
     rng: new SeededRng(1),
-    subject: SUBJECT,
-    timing: { requestTimeoutMs: 2_000 },
+    subjects: { change: SUBJECT },
+    ports: { telemetry: { enabled: false } },
+    extensions: { extensionFor: () => 0 },
+    options: { requestTimeoutMs: 2_000 },
     routing: () =>
       state.tableVersion === 0 ? undefined : ({ tableVersion: state.tableVersion, table: TABLE } as RoutingTable),
-    requestTable: () => void state.tablesAskedFor++,
-    foreignClusterId: () => undefined,
-  });
+    member: { requestTable: () => void state.tablesAskedFor++ },
+    view: { foreignClusterId: () => undefined },
+  } as unknown as ClusterChangesParts);
   const outcomes: ChangeOutcome[] = [];
   const request = (): void => {
     changes.request([CREATE], (outcome) => outcomes.push(outcome));

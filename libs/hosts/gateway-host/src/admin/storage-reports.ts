@@ -1,6 +1,6 @@
 /** The storage nodes' statistics from their latest heartbeats, so up to one heartbeat interval old. */
-import type { MemberStats, RoutingTable } from '#libs/control/cluster';
-import type { Clock } from '#libs/foundation/ports';
+import type { MemberStats } from '#libs/control/cluster';
+import type { GatewayBase } from '../context/gateway-base.js';
 
 /** The statistics of a node expire after this time without a heartbeat. */
 const STATS_VALID_MS = 10_000;
@@ -16,15 +16,10 @@ export type LoggingNodes = 'all' | 'some' | 'none' | 'unknown';
 export class StorageReports {
   private readonly byId = new Map<string, { readonly stats: MemberStats; readonly atMs: number }>();
 
-  constructor(
-    private readonly clock: Clock,
-    private readonly routing: () => RoutingTable | undefined,
-    /** A busy node sends no heartbeats, so its last statistics stay valid. */
-    private readonly isBusy: (nodeId: string) => boolean,
-  ) {}
+  constructor(private readonly base: GatewayBase) {}
 
   onHeartbeat(nodeId: string, stats: MemberStats): void {
-    const atMs = this.clock.monotonicMs();
+    const atMs = this.base.clock.monotonicMs();
     this.byId.set(nodeId, { stats, atMs });
     if (this.byId.size <= KEPT_NODES) return;
     for (const [id, known] of this.byId) if (atMs - known.atMs >= STATS_VALID_MS) this.byId.delete(id);
@@ -32,15 +27,18 @@ export class StorageReports {
 
   /** Leaves out the nodes that are down, because their successors report the same keys. */
   current(): NodeStats {
-    const nowMs = this.clock.monotonicMs();
+    const nowMs = this.base.clock.monotonicMs();
+    // A busy node sends no heartbeats, so its last statistics stay valid.
     const valid = [...this.byId].filter(
-      ([id, { atMs }]) => (nowMs - atMs < STATS_VALID_MS || this.isBusy(id)) && !this.isDown(id),
+      ([id, { atMs }]) => (nowMs - atMs < STATS_VALID_MS || this.base.extensions.isBusy(id, nowMs)) && !this.isDown(id),
     );
     return new Map(valid.map(([id, { stats }]) => [id, stats]));
   }
 
   logging(): LoggingNodes {
-    const members = this.routing()?.nodes.filter(({ role, nodeId }) => role === 'storage-node' && !this.isDown(nodeId));
+    const members = this.base
+      .routing()
+      ?.nodes.filter(({ role, nodeId }) => role === 'storage-node' && !this.isDown(nodeId));
     const states = (members ?? []).map(({ nodeId }) => this.byId.get(nodeId)?.stats.details?.isLogging);
     if (states.length === 0 || states.includes(undefined)) return 'unknown';
     if (!states.includes(false)) return 'all';
@@ -55,7 +53,7 @@ export class StorageReports {
   }
 
   private isDown(nodeId: string): boolean {
-    const routing = this.routing();
+    const routing = this.base.routing();
     const status = routing?.nodes[routing.nodeIndexOf(nodeId)]?.status;
     return status === 'down' || status === 'left';
   }

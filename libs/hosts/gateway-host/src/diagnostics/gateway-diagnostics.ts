@@ -22,7 +22,7 @@ export class GatewayDiagnostics implements Diagnostics {
   private readonly log: SlowLog;
   private readonly events: LatencyEvents;
   private readonly latencies: CommandLatencies;
-  private readonly hot: HotKeys;
+  readonly hot: HotKeys;
   private readonly requests: GatewayStatistics['requests'];
 
   constructor(private readonly parts: PlacementAdvisorParts) {
@@ -63,11 +63,6 @@ export class GatewayDiagnostics implements Diagnostics {
   show(session: GatewaySession, command: CommandRow, request: Request, isQueued = true): void {
     if (this.monitors.isActive) this.monitors.show(session, command, request);
     if (this.hot.countdown <= 0) this.hot.sample(session, command, request, isQueued);
-  }
-
-  /** Decides whether a script is a sample for HOTKEYS. Returns the weight of its commands, or 0 if it is not. */
-  drawScriptSample(): number {
-    return this.hot.drawScript();
   }
 
   /** Call this with every command that a script has reported. */

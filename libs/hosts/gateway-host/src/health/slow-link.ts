@@ -4,7 +4,7 @@
  */
 import type { ClusterView } from '#libs/commands';
 import { type Heartbeat, type RoutingTable, storageIdOf } from '#libs/control/cluster';
-import type { Bus, Logger } from '#libs/foundation/ports';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { Alarm } from './alarm.js';
 
 /** The bus has confirmed the delay before. This further time lets the heartbeats of other members report the same. */
@@ -12,11 +12,8 @@ const SLOW_SECONDS = 3;
 /** The link is slow if it alone takes this share of the time from which a reply is late. */
 const LINK_SHARE = 0.5;
 
-export interface SlowLinkParts {
-  readonly options: { readonly slowNodeMs: number };
+export interface SlowLinkParts extends GatewayBase {
   readonly members: Pick<ClusterView, 'nodes' | 'isSilent'>;
-  readonly control: Pick<Bus, 'linkDelayMs'>;
-  readonly logger: Logger;
 }
 
 export class SlowLink {

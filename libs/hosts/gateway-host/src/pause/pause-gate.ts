@@ -3,10 +3,14 @@
  * connection is blocked until the pause changes. See docs/internals/architecture.md.
  */
 import { errorText, latin1Bytes } from '#libs/foundation/kernel';
-import type { ClientWait, Command, Request } from '#libs/commands';
+import { type ClientWait, type Command, hcTx, type Request } from '#libs/commands';
+import type { BlockedClients } from '../blocking/blocked-clients.js';
 import type { GatewayBase } from '../context/gateway-base.js';
+import type { OperationRouter } from '../routing/operation-router.js';
+import type { ScriptItems } from '../scripts/script-items.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { HeldCommands, HeldScope } from './held-commands.js';
+import type { Submitter } from '../transactions/jobs/submitter.js';
+import { HeldCommands, type HeldScope } from './held-commands.js';
 import { modeAt, NEVER_PAUSED, type PauseState } from './pause-state.js';
 
 const SETTLE_CHECK_MS = 1;
@@ -14,14 +18,15 @@ const PAUSED = latin1Bytes(`-${errorText('PAUSED')}\r\n`);
 /** As in Redis, a held client counts as blocked, but CLIENT UNBLOCK does not release it. */
 const HELD: ClientWait = { isWaiting: true, interrupt: () => false };
 
-export interface PauseGateParts extends Omit<GatewayBase, 'commands'> {
-  readonly commands: HeldCommands;
-  readonly connections: { unblock(session: GatewaySession): void };
+export interface PauseGateParts extends GatewayBase {
+  readonly router: OperationRouter;
+  readonly submitter: Submitter;
+  readonly scriptCalls: ScriptItems;
+  readonly connections: { unblock(session: GatewaySession): void; sessions(): Iterable<GatewaySession> };
   /** Until the pause has settled, blocked clients may take the elements of earlier writes. */
-  readonly blocked: { isPaused: boolean };
+  readonly blocked: BlockedClients;
   /** `caller` is a REST request, and `nested` a step of a command that has already begun. */
   kindOf(session: GatewaySession): 'connection' | 'caller' | 'nested';
-  hasWritesInFlight(): boolean;
 }
 
 export class PauseGate {
@@ -38,8 +43,11 @@ export class PauseGate {
   private isCheckDue = false;
   /** The held clients in order of arrival, each with the time at which its command is refused. */
   private readonly held = new Map<GatewaySession, number>();
+  private readonly commands: HeldCommands;
 
-  constructor(private readonly parts: PauseGateParts) {}
+  constructor(private readonly parts: PauseGateParts) {
+    this.commands = new HeldCommands(parts.scriptCalls);
+  }
 
   /** True while a pause is in effect and no write is in flight. */
   private get isSettled(): boolean {
@@ -48,9 +56,9 @@ export class PauseGate {
 
   /** If this returns true, the gate keeps the session until it releases or dismisses it. */
   holds(session: GatewaySession, command: Command, request: Request): boolean {
-    const { commands, options, clock } = this.parts;
+    const { options, clock } = this.parts;
     const kind = this.parts.kindOf(session);
-    if (!commands.includes(kind === 'nested' ? 'writes' : this.scope, session, command, request)) return false;
+    if (!this.commands.includes(kind === 'nested' ? 'writes' : this.scope, session, command, request)) return false;
     session.wait ??= HELD;
     this.held.set(session, kind === 'connection' ? Infinity : clock.monotonicMs() + options.requestTimeoutMs);
     return true;
@@ -103,12 +111,22 @@ export class PauseGate {
   }
 
   private readonly checkSettled = (): void => {
-    this.isCheckDue = this.isSettling && !this.isStopping && this.parts.hasWritesInFlight();
+    this.isCheckDue = this.isSettling && !this.isStopping && this.hasWritesInFlight();
     if (this.isCheckDue) return void this.parts.timers.after(SETTLE_CHECK_MS, this.checkSettled);
     if (!this.isSettling || this.isStopping) return;
     this.isSettling = false;
     this.release();
   };
+
+  /** Whether a command that the gateway has accepted may still change an entry. No command may be on the call stack. */
+  private hasWritesInFlight(): boolean {
+    const { commands, router, blocked, submitter, scriptCalls, connections } = this.parts;
+    if (submitter.pendingCount + scriptCalls.fetchCount > 0) return true;
+    const mayWrite = (id: number): boolean => id === hcTx.id || commands.byId(id)?.flags.includes('write') === true;
+    if (router.operations.hasCommand(mayWrite) || router.deferred.hasCommand(mayWrite)) return true;
+    for (const { schedule } of connections.sessions()) if (schedule.sendLarge !== undefined) return true;
+    return blocked.hasUnresolvedAttempts;
+  }
 
   /** Lets the held commands pass through {@link holds} again, under the current rules. */
   private release(): void {

@@ -47,8 +47,7 @@ export class GatewayScripts implements ScriptRegistry {
       knowSenders: () => this.knowsSenders,
     });
     this.killer = new ScriptKiller(parts);
-    const tableVersion = (): number => this.table?.tableVersion ?? 0;
-    this.confirmations = new TableConfirmations({ ...parts, tableVersion });
+    this.confirmations = new TableConfirmations(parts);
   }
 
   get refusal(): string | undefined {

@@ -9,18 +9,14 @@ import { numberAt, textAt } from '../diagnostics/rows.js';
 const MAX_WAIT_MS = 5_000;
 const RETRY_MS = 10;
 
-export interface TableConfirmationsParts extends QueryParts {
-  tableVersion(): number;
-}
-
 export class TableConfirmations {
   /** The number of waits in progress. */
   count = 0;
   private readonly askLagging: Query;
 
-  constructor(private readonly parts: TableConfirmationsParts) {
+  constructor(private readonly parts: QueryParts) {
     this.askLagging = parts.queries.defineRemote('table-behind', (query) => {
-      if (parts.tableVersion() >= numberAt(query, 0)) return [];
+      if ((parts.routing()?.tableVersion ?? 0) >= numberAt(query, 0)) return [];
       parts.member.requestTable();
       return [[parts.options.nodeId]];
     });

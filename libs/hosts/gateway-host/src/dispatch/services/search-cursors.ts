@@ -11,7 +11,7 @@ const SERIALS = 2 ** 32;
 const PART_BYTES = 32 * 1024;
 
 export class SearchCursors implements Cursors {
-  private readonly table = new CursorTable();
+  readonly table = new CursorTable();
   readonly memory = this.table.memory;
   private readonly forward: Query;
   private readonly tag: number;
@@ -45,14 +45,6 @@ export class SearchCursors implements Cursors {
     this.forward([id, action, owner, count, protocol], (rows, unanswered) =>
       done(unanswered.length > 0 ? 'unanswered' : outcomeOf(rows)),
     );
-  }
-
-  closeOrphans(hasUser: (name: string) => boolean): void {
-    this.table.closeOrphans(hasUser);
-  }
-
-  sweep(nowMs: number): void {
-    this.table.sweep(nowMs);
   }
 }
 

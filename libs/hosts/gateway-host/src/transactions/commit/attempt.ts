@@ -44,7 +44,7 @@ const EXPIRED_MEANWHILE: TransactionReply = {
 };
 
 /** The components and state that all attempts of a gateway share. */
-export interface AttemptParts extends Pick<GatewayBase, 'commands' | 'options' | 'lua' | 'clock' | 'timers' | 'rng'> {
+export interface AttemptParts extends Omit<GatewayBase, 'statistics'> {
   readonly sender: TransactionSender;
   readonly resolver: Resolver;
   readonly order: MessageOrder;

@@ -1,4 +1,3 @@
-import { hcTx } from '#libs/commands';
 import { databasesOf } from '#libs/control/cluster';
 import { type GatewayAnswers, ScriptRunner } from '#libs/hosts/script-host';
 import type { GatewayBase } from '../../context/gateway-base.js';
@@ -36,9 +35,8 @@ export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: Cr
       databases: () => databasesOf(inputs.member.routing?.table),
       receivers: stableReceivers(inputs.pubsub),
     });
-  const onLongWork = (workingMs: number, nowMs: number): void => inputs.member.reportBusy(hcTx.id, workingMs, nowMs);
   return {
-    crossPartition: new CrossPartition({ ...shared, resolver, scriptRunner, onLongWork }),
-    recovery: new Recovery({ resolver, statistics, logger, routing: () => router.routing }),
+    crossPartition: new CrossPartition({ ...shared, resolver, scriptRunner }),
+    recovery: new Recovery({ ...shared, resolver }),
   };
 }

@@ -2,6 +2,7 @@
  * The coordinator of a gateway's transactions across partitions. It admits them, names them and keeps their drafts
  * alive. As in Redis, a transaction runs to its end even if its client disconnects.
  */
+import { hcTx } from '#libs/commands';
 import { errorText, hexText } from '#libs/foundation/kernel';
 import type { ScriptKind } from '#libs/foundation/ports';
 import { timedOut, Transaction, type TransactionParts } from './transaction.js';
@@ -21,12 +22,6 @@ const LONG_WORK_SHARE = 1 / 2;
 /** The random part of an id, which distinguishes gateways and their restarts. */
 const PREFIX_BYTES = 10;
 
-export interface CrossPartitionParts extends Omit<TransactionParts, 'held'> {
-  readonly turn: { open(): void };
-  /** Called periodically while a transaction works for long, so that the commands that wait for its locks do not time out. */
-  onLongWork(workingMs: number, nowMs: number): void;
-}
-
 /** The transactions of one store. They can meet only each other's locks, so no other store waits for them. */
 class StoreTransactions {
   readonly running = new Set<Transaction>();
@@ -45,7 +40,7 @@ export class CrossPartition {
   /** Set once the gateway is stopping. */
   private stopByMs = Infinity;
 
-  constructor(private readonly parts: CrossPartitionParts) {
+  constructor(private readonly parts: Omit<TransactionParts, 'held'>) {
     this.shared = { ...parts, held: { bytes: 0, suspendedBytes: 0 } };
   }
 
@@ -88,7 +83,9 @@ export class CrossPartition {
         transaction.reply(timedOut());
       }
     }
-    if (workingMs >= LONG_WORK_SHARE * this.parts.options.requestTimeoutMs) this.parts.onLongWork(workingMs, nowMs);
+    const { options, member } = this.parts;
+    // The report keeps the commands that wait for the transaction's locks from timing out.
+    if (workingMs >= LONG_WORK_SHARE * options.requestTimeoutMs) member.reportBusy(hcTx.id, workingMs, nowMs);
   }
 
   /** Stops the scripts of this kind that have run for long. The short ones of other clients continue. Returns whether it stopped any. */

@@ -2,9 +2,8 @@
  * Finishes the transactions that storage nodes report as unresolved, usually because their gateway has stopped. Several
  * gateways may do so at once, also while the transaction's own gateway still runs: the home alone decides.
  */
-import type { RoutingTable } from '#libs/control/cluster';
-import type { Logger } from '#libs/foundation/ports';
 import { decodeUnresolved, type UnresolvedTransaction } from '#libs/protocol/wire';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import type { TransactionStatistics } from '../../context/transaction-statistics.js';
 import type { Decision, Resolver } from './resolver.js';
 
@@ -14,11 +13,9 @@ const MAX_RECOVERIES = 256;
 /** The queue group in which gateways share the reports. */
 export const RECOVERY_QUEUE = 'gateways';
 
-export interface RecoveryParts {
+export interface RecoveryParts extends Pick<GatewayBase, 'logger' | 'routing'> {
   readonly resolver: Resolver;
   readonly statistics: TransactionStatistics;
-  readonly logger: Logger;
-  routing(): RoutingTable | undefined;
 }
 
 export class Recovery {

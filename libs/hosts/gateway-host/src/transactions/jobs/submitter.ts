@@ -135,7 +135,7 @@ export class Submitter {
   /** Makes the scripts report their commands if a monitor or the sample of hot keys needs them. */
   private observeScripts(job: Job): void {
     const { diagnostics } = this.parts;
-    job.sampleWeight = diagnostics.drawScriptSample();
+    job.sampleWeight = diagnostics.hot.drawScript();
     if (job.sampleWeight === 0 && !diagnostics.monitors.isActive) return;
     for (const item of job.submission.items) if (item.kind === 'script') requestCallReports(item);
   }
