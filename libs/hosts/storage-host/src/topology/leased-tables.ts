@@ -5,6 +5,7 @@
 import { hasSameStore, isUsed, NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import { NODE_CELL, partitionCell, storeCell } from '#libs/protocol/wire';
 import type { NodeState } from '../context/node-state.js';
+import { PARTITION_STATES } from '../context/partition-ownership.js';
 import type { KeyLeases } from '../leases/key-leases.js';
 import { isHandover, isShared } from '../replication/group-roles.js';
 
@@ -55,11 +56,12 @@ export class LeasedTables {
 
   /** Returns the partitions that this process begins to lead alone, without a seal or a handover from the last primary. */
   private inheritedPartitions(routing: RoutingTable): readonly number[] {
-    const { routing: before, nodeIndex, nodeId } = this.state;
+    const { routing: before, nodeIndex, nodeId, ownership } = this.state;
+    // The source of a handover sends nothing before it has revoked its leases.
     const wasOwner = (partition: number): boolean =>
       before !== undefined &&
       nodeIndex !== NO_NODE &&
-      (before.primaryOf[partition] === nodeIndex || before.movingTo[partition] === nodeIndex);
+      (before.primaryOf[partition] === nodeIndex || ownership.states[partition] === PARTITION_STATES.receiving);
     return [...routing.partitionsOf(routing.nodeIndexOf(nodeId))].filter(
       (partition) => routing.epochOf[partition] > FIRST_EPOCH && !isShared(routing, partition) && !wasOwner(partition),
     );
