@@ -1,6 +1,6 @@
 // Each kind of change waits until no gateway can serve the old value. See "What revokes" in docs/internals/hot-reads.md.
 import { storeFromPreset } from '#libs/control/cluster';
-import { FRAME_TYPES, readFrameType } from '#libs/protocol/wire';
+import { FRAME_TYPES, partitionCell, readFrameType } from '#libs/protocol/wire';
 import { bulk, multi } from '../transactions/coordinator-rig.support.spec.js';
 import { Cluster, manyKeys } from '../whole-stack.support.spec.js';
 import { hotRig, sharedHotRig } from './hot-rig.support.spec.js';
@@ -301,6 +301,44 @@ describe('a hot key is revoked before', () => {
       if (isWritten) expect(rig.probe('GET k')).toBeUndefined();
       return isWritten;
     });
+  });
+});
+
+describe('a repair that waits for a gateway', () => {
+  /** Only the primary has the key `{k}stray`, so the repair is about to remove it. */
+  function waitingRepair(options = {}) {
+    const rig = withKey(hotRig(options));
+    const { cluster } = rig;
+    const [primary, partition, stray] = [rig.primaryOf('k'), rig.partitionOf('k'), Buffer.from('{k}stray')];
+    rig.writer.call('CONSISTENCY ALL SET {k}stray old');
+    for (const [nodeId, { host }] of cluster.storage) {
+      const { engine } = host.stores.get(0);
+      if (nodeId !== primary) engine.applyRemove(partition, engine.find(partition, 0, stray, 0, stray.length));
+    }
+    const { host } = cluster.storage.get(primary);
+    rig.onRevocations(() => (host.nodeStores.leases.isRevoking(partitionCell(partition)) ? 'keep' : 'deliver'));
+    cluster.client('g2').post('CLUSTER REPAIR');
+    rig.until(() => [rig.probe('GET k'), cluster.network.kept.length > 0][1]);
+    return { ...rig, host };
+  }
+
+  it('keeps a write that has been acknowledged meanwhile', () => {
+    const { cluster, writer } = waitingRepair();
+    expect(writer.call('SET {k}stray new')).toBe(OK);
+    cluster.network.release();
+    cluster.advance(500);
+    expect(writer.call('GET {k}stray')).toBe(bulk('new'));
+  });
+
+  it('changes nothing once its node has been deposed', () => {
+    const rig = waitingRepair();
+    const { cluster, host } = rig;
+    const partition = rig.partitionOf('k');
+    const store = host.stores.get(0);
+    const sequence = store.sequenceIn(partition);
+    host.replication.leadership.node.onRefused(store.groupIn(partition), host.routing.epochOf[partition] + 1);
+    cluster.network.release();
+    expect(store.sequenceIn(partition)).toBe(sequence);
   });
 });
 

@@ -241,7 +241,7 @@ export class NodeRepair {
       },
       ask: (question, done) => this.ask(owners, question, done),
       resendSnapshot: (owner) => this.resendSnapshot(group, owners[owner - 1]),
-      mayWrite: () => !parts.stores.isSwitching,
+      mayWrite: () => parts.replication.leadership.node.isServing(group) && !parts.stores.isSwitching,
       isSettled: () => this.isSettled(group, owners),
     });
   }

@@ -47,7 +47,7 @@ export interface ShardComparisonParts {
   resendSnapshot(owner: number): void;
   /** Whether this node still leads the group, and its other owners are unchanged and caught up. */
   isSettled(): boolean;
-  /** False while stores switch to higher replication factors. */
+  /** False if this node no longer leads the group, and while stores switch to higher replication factors. */
   mayWrite(): boolean;
 }
 
@@ -229,14 +229,15 @@ export class ShardComparison {
     }
     const right = replicas[winner];
     if (right !== undefined) return this.adopt(verdict, right, done);
-    healer.remove(store, partition, database, key);
+    if (this.isUnchanged(verdict)) healer.remove(store, partition, database, key);
     done(true);
   }
 
   /** Adopts the winning version of an entry from another owner, unless a client has written it meanwhile. */
-  private adopt({ database, key, replicas }: Verdict, right: OwnersEntry, done: (isHealed: boolean) => void): void {
+  private adopt(verdict: Verdict, right: OwnersEntry, done: (isHealed: boolean) => void): void {
     const { parts } = this;
-    const { store, partition, own, healer } = parts;
+    const { database, key, replicas } = verdict;
+    const { store, partition, healer } = parts;
     const { round } = this;
     const question = { kind: 'body', storeId: store.definition.id, partition, round, database, key } as const;
     const winner = replicas.findIndex((copy) => copy !== undefined && isSame(copy, right));
@@ -244,10 +245,16 @@ export class ShardComparison {
       const answer = answers === false ? undefined : answers[winner - 1];
       this.whenUnleased(() => {
         if (answer?.kind !== 'body' || answer.body.length === 0 || !parts.isSettled()) return done(false);
-        if (!isSame(own.entry(store, partition, database, key, round), replicas[0])) return done(true);
+        if (!this.isUnchanged(verdict)) return done(true);
         done(healer.settleRelocated(store, partition, database, key) ?? healer.put(store, partition, answer.body));
       });
     });
+  }
+
+  /** Clients can write while the repair waits for other owners or for gateways. */
+  private isUnchanged({ database, key, replicas }: Verdict): boolean {
+    const { store, partition, own } = this.parts;
+    return isSame(own.entry(store, partition, database, key, this.round), replicas[0]);
   }
 
   private whenUnleased(change: () => void): void {
