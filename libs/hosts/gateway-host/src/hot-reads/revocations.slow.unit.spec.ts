@@ -64,6 +64,20 @@ describe('an entry ends', () => {
     expect(rig.read('GET k').reply).toBe(bulk(null));
   });
 
+  it('at a first MAXTTL, which the node applies in the background', () => {
+    const rig = withKey(hotRig({ nodes: 1, store: { replicas: 1 }, storage: { expirySweepMs: 500 } }));
+    const { cluster, probe, writer } = rig;
+    writer.call('STORE ALTER default MAXTTL 50');
+    for (let i = 0; i < 100; i++) rig.read('GET k');
+    const { engine } = cluster.storage.get('s1').host.stores.get(0);
+    const hasExpiry = () => engine.expiresAtMs(engine.find(rig.partitionOf('k'), 0, Buffer.from('k'), 0, 1)) > 0;
+    rig.onRevocations(() => (hasExpiry() ? 'drop' : 'deliver'));
+    rig.until(() => [probe('GET k'), hasExpiry()][1]);
+    rig.onRevocations(() => 'drop');
+    rig.until(() => writer.call('CONSISTENCY ALL GET k') === bulk(null));
+    expect(probe('GET k')).not.toBe(bulk('old'));
+  });
+
   it('before a jump of the wall clock expires its key', () => {
     const rig = hotRig();
     rig.writer.call('SET k v EX 60');

@@ -91,6 +91,8 @@ export class LeasedReads {
     if (command?.dependsOnlyOnValue !== true || levelOf(call, store) === CONSISTENCY.one) return false;
     if (!allowsHotReads(store.definition) || store.transactions.isLocked(buffer, offsets[1], lengths[1])) return false;
     if (isHandover(this.parts.routing() as RoutingTable, partition)) return false;
+    // An entry's expiry is not known until the store's maximum TTL has been applied to it.
+    if (store.unwalked.has(partition)) return false;
     if (this.parts.nodeStores.keyspaceEvents?.reportsMisses !== true) return true;
     const ref = store.engine.find(partition, database, buffer, offsets[1], lengths[1]);
     return ref !== ABSENT && !store.isExpired(partition, ref, nowMs);

@@ -18,6 +18,10 @@ export class UnwalkedPartitions {
     return this.places.size;
   }
 
+  has(partition: number): boolean {
+    return this.places.has(partition);
+  }
+
   /** Queues a partition from its beginning, even if it has been partly walked. */
   add(partition: number): void {
     this.places.set(partition, { prefix: 0, sinceMs: 0 });
