@@ -317,6 +317,8 @@ describe('the envelope', () => {
     expect(FRAME_TYPES).toEqual({
       REPLICATE: 4,
       MISSED: 31,
+      LEASE: 60,
+      REVOCATIONS: 61,
       REQUESTS: 45,
       TIMINGS: 46,
       COST: 47,

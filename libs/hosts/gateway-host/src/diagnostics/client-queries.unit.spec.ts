@@ -119,7 +119,7 @@ describe('the clients of other gateways', () => {
     ['are left out after a second while their gateway is frozen', false],
   ])('%s', (_, isBusy) => {
     const { cluster, g2, one, two } = scopeRig();
-    const { queries } = g2['parts'].diagnostics;
+    const { queries } = g2['parts'];
     const answer = queries.onRequest.bind(queries);
     const requests = [];
     queries.onRequest = (message) => requests.push({ ...message, payload: message.payload.slice() });
@@ -138,7 +138,7 @@ describe('the clients of other gateways', () => {
     'are awaited by %s while their gateway is busy',
     (command) => {
       const { cluster, g2, one } = scopeRig();
-      const { queries } = g2['parts'].diagnostics;
+      const { queries } = g2['parts'];
       const answer = queries.onRequest.bind(queries);
       const requests = [];
       queries.onRequest = (message) => requests.push({ ...message, payload: message.payload.slice() });

@@ -89,9 +89,11 @@ export class Evictor {
     const batch = Math.min(this.batchEntries, maxEntries);
     if (batch === 0) return 0;
     const before = engine.usedBytes;
+    const { leasedOffers } = this.remover;
     const gone = tier === undefined ? engine.evict(batch, nowMs, this.visit) : this.demote(engine, tier, batch, nowMs);
     this.batchEntries = before - engine.usedBytes > LONG_BYTES ? 1 : BATCH_ENTRIES;
-    return gone;
+    // Leased entries are no progress. Only time or an acknowledgement frees them.
+    return Math.max(0, gone - (this.remover.leasedOffers - leasedOffers));
   }
 
   /** Offering an entry that stays in the memory of a tiered store is no progress. */

@@ -11,7 +11,7 @@ it('ends an epoch before it starts the next, although the seal has been saved in
   };
   const leadership = new GroupLeadership({
     nodeId: 'a',
-    stores: { positions, startEpoch },
+    stores: { positions, startEpoch, leases: { revoke: () => true } },
     seals: { stored: new Uint32Array(positions.groupCount), save: (_, done) => done(undefined) },
     lostAfterMs: 1_000,
     nowMs: () => nowMs,

@@ -21,6 +21,8 @@ export class EntryRemover {
   isReadingLog = false;
   /** The number of entries evicted without an event. */
   unrecorded = 0;
+  /** The number of entries that were offered for eviction, and have stayed because of a lease. */
+  leasedOffers = 0;
   /** Set while a transaction runs. No store then evicts or expires entries that a command has not asked for. */
   isPaused = false;
   /** Set while a draft's last command deletes keys. The entries stay, so that no value has to be saved or loaded for the undo. */
@@ -88,8 +90,10 @@ export class EntryRemover {
   /** Evicts an entry from memory. If a tiered store moves it to disk instead, no event is recorded. */
   evict(store: StoreShards, partition: number, ref: EntryRef, cause: EvictionCause): void {
     if (this.isPinned(store, ref)) return;
-    const isKept = this.isRelocated(store, partition, ref) || this.isLeased(store, partition, ref);
+    const isLeased = this.isLeased(store, partition, ref);
+    const isKept = isLeased || this.isRelocated(store, partition, ref);
     const demotion = store.tier?.demote(partition, ref, !isKept && this.mayDrop(store, partition)) ?? 'refused';
+    if (demotion === 'refused' && isLeased) this.leasedOffers++;
     if (demotion !== 'refused' || isKept) return;
     this.removeOwn(store, partition, ref, 'evicted');
     this.countEvicted(store, cause);

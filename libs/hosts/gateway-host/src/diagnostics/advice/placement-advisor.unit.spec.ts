@@ -76,10 +76,10 @@ describe('the advisor', () => {
           ),
         ),
     };
-    const advisor = new PlacementAdvisor(
-      parts as never,
-      { define: (_, rows) => (_none, done) => done(rows()) } as never,
-    );
+    const advisor = new PlacementAdvisor({
+      ...parts,
+      queries: { define: (_, rows) => (_none, done) => done(rows()) },
+    } as never);
     advisor.fetchNodes = (done) => done(nodes());
     advisor.explain = () => waitFor((done) => done(''));
     const add = (keys: string, count = MIN_TRANSACTIONS) =>
