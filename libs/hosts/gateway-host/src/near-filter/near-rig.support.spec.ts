@@ -70,6 +70,9 @@ export class NearRig {
   publish(): void {
     this.coordinator.publish(SUBJECTS.table, encodeClusterTable(this.table()));
     this.network.settle();
+    // A new sole owner waits out its predecessor's leases. That is skipped, so that the copies do not age meanwhile.
+    for (const { nodeStores } of this.storage.values())
+      if (nodeStores.leases.inherited.size > 0) nodeStores.leases.tick(this.network.time.monotonicMs() + 1_000);
   }
 
   advance(ms: number): void {
