@@ -68,7 +68,7 @@ export async function expectCleanRun(results: string, ...flags: string[]): Promi
   const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
   const seed = seedThat(['kill', 'pause'], cast);
   const run = await chaos(['--minutes', '0.4', ...flags, '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', results]); // oxfmt-ignore
-  expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
+  expect(run.output).toMatch(/PASS: 68 keys are linearizable/);
   expect(run.output).toMatch(/its store is quorum, safe and noeviction/);
   expect(run.output).toMatch(/^transfers: [1-9]/m);
   expect(run.code).toBe(0);

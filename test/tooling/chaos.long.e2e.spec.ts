@@ -22,7 +22,7 @@ describe('npm run chaos', () => {
     const run = await chaos(['--minutes', '2', '--once', '--seed', '1', '--faults', 'overload,memory', ...size, '--results', resultsFolder()]); // oxfmt-ignore
     expect(run.output).toMatch(/^overload, done .*clients paused at the output limit [1-9]/m);
     expect(run.output).toMatch(/^memory, done .*evictions [1-9].*writes refused with OOM [1-9]/m);
-    expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
+    expect(run.output).toMatch(/PASS: 68 keys are linearizable/);
     expect(run.code).toBe(0);
   }, LIMIT_MS); // oxfmt-ignore
 
@@ -32,7 +32,7 @@ describe('npm run chaos', () => {
     const seed = seedThat(['kill', 'pause'], cast);
     const run = await chaos(['--minutes', '0.4', '--once', '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', resultsFolder()]); // oxfmt-ignore
     expect(run.output).toMatch(/its store is one, available and/);
-    expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
+    expect(run.output).toMatch(/PASS: 68 keys are linearizable/);
     expect(run.code).toBe(0);
   }, LIMIT_MS); // oxfmt-ignore
 });

@@ -108,7 +108,7 @@ describe('tickets', () => {
   });
 
   it('are given to the reads of a connection for as long as it reads and writes in turn', () => {
-    const { key, ticketsOf } = start();
+    const { key, ticketsOf } = start({ gateway: { hotReadBytes: 0 } });
     const pairs = Array.from({ length: 200 }, () => [`GET ${key}`, `SET ${key} 1`]).flat();
     expect(ticketsOf(...pairs)).toEqual([[false], Array(399).fill(true)]);
     ticketsOf(...Array(300).fill(`GET ${key}`));

@@ -23,7 +23,8 @@ function start(options = {}) {
     cluster.advance(50);
     cluster.network.release();
   };
-  const isReply = ({ subject }) => subject.includes(`.re.g1.${node}.`);
+  const isReply = ({ subject, payload }) =>
+    subject.includes(`.re.g1.${node}.`) && payload[5] !== FRAME_TYPES.REVOCATIONS;
   const afterKill = () => {
     rig.cutOff(node);
     cluster.advance(10_000);
