@@ -24,6 +24,9 @@ const READS = [
   'hpexpiretime K fields 2 1 2',
   'xinfo stream K full',
   'json.get K',
+  'cms.query K 1 2 3',
+  'tdigest.quantile K 0 0.5 1',
+  'ts.range K - +',
 ];
 const READ_ALL = [...KEYS.flatMap((key) => READS.map((read) => read.replace('K', key))), 'dbsize'];
 const READ_OTHER_DATABASE = ['select 1', ...KEYS.flatMap((key) => [`dump ${key}`, `pexpiretime ${key}`]), 'select 0'];

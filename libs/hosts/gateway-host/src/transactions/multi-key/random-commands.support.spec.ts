@@ -125,6 +125,15 @@ export const ARGUMENTS = {
       )
       .map((all) => all.flat()),
   },
+  cms: { 'cms.merge': words(key, counted, one('', '', 'WEIGHTS 2 3')) },
+  tdigest: { 'tdigest.merge': words(key, counted, one('', 'OVERRIDE', 'COMPRESSION 50')) },
+  series: {
+    'ts.createrule': words(key, key, 'AGGREGATION', one('sum 2', 'max 10', 'none 2')),
+    'ts.deleterule': words(key, key),
+    'ts.madd': fc
+      .array(words(key, one('1', '100', '101', '205'), one('1', '2.5', 'x')), { minLength: 2, maxLength: 4 })
+      .map((all) => all.flat()),
+  },
 };
 
 /** The commands that accept several kinds of value. */
@@ -155,6 +164,15 @@ function writesOf(kind: Kind, name: string, members: string[]): Words[] {
       ['xgroup', 'create', name, 'g', '0'],
     ],
     json: [['json.set', name, '$', JSON.stringify({ n: members.length, list: members })]],
+    cms: [
+      ['cms.initbydim', name, '20', '2'],
+      ['cms.incrby', name, ...members.flatMap((member) => [member, '1'])],
+    ],
+    tdigest: [
+      ['tdigest.create', name],
+      ['tdigest.add', name, ...members.map((member) => String(Number(member)))],
+    ],
+    series: members.slice(0, 4).map((member, nth) => ['ts.add', name, String(nth + 1), member]),
   };
   return writes[kind];
 }
