@@ -1,3 +1,3 @@
 import { repeatCompressed } from './forced-compression.support.spec.js';
 
-await repeatCompressed(['transactions/script-replay']);
+await repeatCompressed(['transactions/program/script-replay']);
