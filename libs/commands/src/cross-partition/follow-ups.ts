@@ -1,7 +1,7 @@
 /**
  * A follow-up is a command on another key that must take effect together with the command that asks for it, such as a
  * compaction. Its key is its first argument. A handler asks for follow-ups only in a transaction, by replying with a push:
- * the commands, and then its own reply. Whoever runs the transaction executes them, and passes that reply on.
+ * the commands, and then its own reply. The runner of the transaction executes them, and forwards that reply.
  */
 import { encodeCommand, ReplyReader, type ReplyWriter } from '#libs/protocol/resp';
 import type { Words } from '../blocking/blocking-form.js';

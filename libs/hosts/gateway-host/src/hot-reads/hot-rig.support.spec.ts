@@ -52,7 +52,7 @@ export function hotRig({ store = {}, ...options } = {}) {
     /** Returns a number from INFO. */
     info: (name: string): number => Number(new RegExp(`\\n${name}:(\\d+)`).exec(reader.call('INFO everything'))?.[1]),
     /**
-     * Keeps reading a hot string until `change` has given it the new value. g1 hears of no revocation from `change` on, and
+     * Keeps reading a hot string until `change` has given it the new value. g1 receives no revocation from `change` on, and
      * must never answer with another value than the primary has.
      */
     expectRevokedFirst(key: string, value: string | null, change: () => void): void {
