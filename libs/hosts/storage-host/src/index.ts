@@ -3,6 +3,7 @@
  * moves their data, with all I/O behind ports.
  */
 export type { ChangeOptions } from './context/options.js';
+export { GATEWAY_LEASE_MS } from './leases/key-leases.js';
 export type { NodeMemory } from './memory/node-memory.js';
 export { NodeStores } from './node/node-stores.js';
 export { type PersistenceOptions, STORAGE_DEFAULTS, type StorageOptions } from './context/options.js';

@@ -50,11 +50,18 @@ export interface SplitTime {
   readonly concerns: (key: string) => boolean;
 }
 
+/** A crash or an eviction that may have lost a key. */
+export interface Loss {
+  readonly atMs: number;
+  /** How long gateways may still serve the key's last value. It is 0 for an eviction, which revokes their leases first. */
+  readonly leaseMs: number;
+}
+
 /** Everything that happened to the data in a run. */
 export class History {
   readonly operations: KeyOperation[] = [];
-  /** By key: the times at which a crash may have lost it. */
-  readonly losses = new Map<string, number[]>();
+  /** By key. */
+  readonly losses = new Map<string, Loss[]>();
   readonly splits: SplitTime[] = [];
   /** The read commands that clients have sent, on any keys. */
   reads = 0;
@@ -64,9 +71,7 @@ export class History {
     return this.nextId++;
   }
 
-  lose(key: string, atMs: number): void {
-    const times = this.losses.get(key) ?? [];
-    times.push(atMs);
-    this.losses.set(key, times);
+  lose(key: string, atMs: number, leaseMs = 0): void {
+    this.losses.set(key, [...(this.losses.get(key) ?? []), { atMs, leaseMs }]);
   }
 }

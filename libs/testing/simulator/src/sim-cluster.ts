@@ -11,6 +11,7 @@ import {
 import { EVENT_KINDS, EventReader, REMOVAL_CAUSES } from '#libs/data/events';
 import { latin1Text, slotOfKey, partitionShift, utf8Bytes } from '#libs/foundation/kernel';
 import { GATEWAY_DEFAULTS, type GatewayHost } from '#libs/hosts/gateway-host';
+import { GATEWAY_LEASE_MS } from '#libs/hosts/storage-host';
 import {
   coordinatorName,
   type ClusterSettings,
@@ -260,7 +261,8 @@ export class SimCluster {
     const index = table.nodes.findIndex((node) => node.nodeId === name);
     for (const key of this.keys) {
       const partition = table.partitions[this.partitionOf(key)];
-      if (index >= 0 && this.mayLose(partition, index, table)) this.history.lose(key, this.queue.nowMs);
+      if (index >= 0 && this.mayLose(partition, index, table))
+        this.history.lose(key, this.queue.nowMs, GATEWAY_LEASE_MS);
     }
   }
 
@@ -321,7 +323,7 @@ export class SimCluster {
       const concerns = (key: string): boolean => this.singleKeys.has(key) && isGivenUp[this.partitionOf(key)];
       const { tableVersion } = table;
       const time = { fromMs: this.queue.nowMs, untilMs: Infinity, tableVersion, concerns };
-      for (const key of this.singleKeys) if (concerns(key)) this.history.lose(key, time.fromMs);
+      for (const key of this.singleKeys) if (concerns(key)) this.history.lose(key, time.fromMs, GATEWAY_LEASE_MS);
       this.history.splits.push(time);
       this.endSplit(time, this.machine(nodeId));
     }

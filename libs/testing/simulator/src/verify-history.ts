@@ -3,7 +3,7 @@
  * one key must keep their order, as pipelining guarantees.
  */
 import { checkHistory, formatViolation, History as CheckedHistory, type Result } from '#libs/testing/linearizability';
-import type { History, KeyOperation } from './history.js';
+import type { History, KeyOperation, Loss } from './history.js';
 
 export interface HistoryVerdict {
   /** For each key that is not linearizable: the key, and the operations that prove it. */
@@ -30,11 +30,29 @@ export function verifyHistory(history: History, maxSteps = MAX_STEPS): HistoryVe
     if (operation.outcome !== 'ok' || !isInSplit(history, operation)) add(checked, operation);
     else if (operation.action.kind !== 'get') add(checked, { ...operation, outcome: 'unknown' });
   }
-  for (const [key, times] of history.losses) for (const atMs of times) checked.lose(key, atMs);
+  for (const [key, losses] of history.losses) {
+    const answered = history.operations.filter((operation) => operation.key === key && operation.outcome === 'ok');
+    for (const loss of losses) checked.lose(key, lossTimeOf(answered, loss));
+  }
   const { violations, violatedKeys, undecidedKeys } = checkHistory(checked, { keepsClientOrder: true, maxSteps });
   const explained = violations.map((violation) => formatViolation(checked, violation));
   const others = violatedKeys.slice(violations.length).map((key) => `key ${key} is not linearizable either`);
   return { violations: [...explained, ...others], undecidedKeys };
+}
+
+/**
+ * Gateways serve a crashed owner's last value until their leases end, and its successor waits for that. The loss therefore
+ * takes effect after those reads, but never after an operation that only the successor can have answered.
+ */
+function lossTimeOf(answered: readonly KeyOperation[], { atMs, leaseMs }: Loss): number {
+  const mayBeLeased = ({ action, answer }: KeyOperation): boolean => action.kind === 'get' && answer !== null;
+  const later = answered.filter(({ invokeMs }) => invokeMs > atMs);
+  const endMs = later.reduce(
+    (ms, operation) => (mayBeLeased(operation) ? ms : Math.min(ms, operation.returnMs)),
+    atMs + leaseMs,
+  );
+  const leased = later.filter((operation) => mayBeLeased(operation) && operation.invokeMs < endMs);
+  return leased.reduce((ms, { invokeMs }) => Math.max(ms, invokeMs), atMs);
 }
 
 /** During a split, the reply may come from a forgotten primary. A write may then be lost, and a read proves nothing. */

@@ -74,6 +74,21 @@ describe('the verdict on histories of simulated clients', () => {
     expect(verifyHistory(historyOf([[set('a'), [0, Infinity], null]], 'failed')).violations).toEqual([]);
   });
 
+  it('lets gateways serve a crashed owner’s value during their lease, until anyone has seen the loss', () => {
+    const violations = (leaseMs: number, ...steps: Step[]): number => {
+      const history = historyOf([[set('a'), [0, 1], 'OK'], ...steps]);
+      history.lose('k', 5, leaseMs);
+      return verifyHistory(history).violations.length;
+    };
+    expect(violations(400, [get, [300, 301], 'a'], [get, [310, 450], null])).toBe(0);
+    expect(violations(0, [get, [300, 301], 'a'], [get, [310, 450], null])).toBe(1);
+    expect(violations(400, [get, [410, 411], 'a'], [get, [420, 450], null])).toBe(1);
+    expect(violations(400, [get, [100, 101], null], [get, [300, 301], 'a'])).toBe(1);
+    expect(violations(400, [get, [3, 101], null], [get, [300, 301], 'a'])).toBe(1);
+    expect(violations(400, [set('b'), [100, 101], 'OK'], [get, [300, 301], 'a'])).toBe(1);
+    expect(violations(400, [set('b'), [100, 101], 'OK'], [get, [300, 301], 'b'], [get, [310, 311], null])).toBe(1);
+  });
+
   it('discounts the replies for a key while it has two primaries', () => {
     const steps: Step[] = [
       [set('a'), [0, 1], 'OK'],
