@@ -53,6 +53,7 @@ const HOST_FOLDERS = {
     'history',
     'transactions',
     'scripts',
+    'schedule',
     'pause',
     'relocation',
     'dispatch',

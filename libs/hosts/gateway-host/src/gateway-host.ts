@@ -448,20 +448,12 @@ export class GatewayHost {
     connections.flush();
     this.parts.redirects.flush();
     connections.endTurn();
-    if (this.onIdle !== undefined && this.requestsInFlight === 0) this.onIdle();
+    if (this.onIdle !== undefined && this.parts.schedule.isIdle) this.onIdle();
   }
 
   private get hasWork(): boolean {
-    const { pauseGate, relocationGate } = this.parts;
-    return this.requestsInFlight > 0 || pauseGate.isActive || relocationGate.isActive;
-  }
-
-  private get requestsInFlight(): number {
-    const { router, changes, questions, waits, blocked } = this.parts;
-    const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
-    const transactions = this.parts.submitter.pendingCount + this.parts.tasks.count;
-    const queries = this.parts.queries.count + this.parts.scripts.confirmations.count;
-    return inFlight + blocked.count + this.parts.procedures.count + transactions + queries;
+    const { schedule, pauseGate, relocationGate } = this.parts;
+    return !schedule.isIdle || pauseGate.isActive || relocationGate.isActive;
   }
 
   private onTable(routing: RoutingTable): void {

@@ -74,6 +74,7 @@ import { RelocationGate } from './relocation/relocation-gate.js';
 import { Relocations } from './relocation/relocations.js';
 import { OperationRouter } from './routing/operation-router.js';
 import { RetryTimer } from './routing/retry-timer.js';
+import { GatewaySchedule } from './schedule/gateway-schedule.js';
 import { GatewayScripts } from './scripts/gateway-scripts.js';
 import { ServerReports } from './scripts/server-reports.js';
 import { ScriptItems } from './scripts/script-items.js';
@@ -159,6 +160,7 @@ interface Admin {
   readonly questions: ClusterQuestions;
   readonly scripts: GatewayScripts;
   readonly scriptCalls: ScriptItems;
+  readonly schedule: GatewaySchedule;
   readonly pauseGate: PauseGate;
   readonly clientPause: ClusterPause;
   readonly change: ChangeCluster;
@@ -192,6 +194,9 @@ export function wireGateway(inputs: GatewayInputs): GatewayParts {
   const admin = wireAdmin(base, dataPath);
   const longRunning = wireLongRunning(base, dataPath, admin);
   const runners = wireRunners(base, dataPath, admin, longRunning);
+  const { schedule, changes, questions, scripts } = admin;
+  schedule.include(base.queries, dataPath.waits, changes, questions, scripts.confirmations);
+  schedule.include(longRunning.procedures, runners.tasks);
   dataPath.connections.runner = runners.runner;
   dataPath.diagnostics.audit.change = admin.change;
   dataPath.scriptLinks.missesHeartbeats = (nodeId) => admin.view.isSilent(nodeId);
@@ -388,9 +393,11 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     change: (requested, onOutcome) => change(requested, onOutcome),
   });
   const scriptCalls = new ScriptItems(scripts, ports);
+  const schedule = new GatewaySchedule({ ...base, ...dataPath, scriptCalls });
   const pauseGate = new PauseGate({
     ...base,
     ...dataPath,
+    schedule,
     scriptCalls,
     kindOf: ({ socket }) => {
       if (!(socket instanceof InternalClient)) return 'connection';
@@ -455,6 +462,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     scripts,
     scriptCalls,
     change,
+    schedule,
     pauseGate,
     clientPause,
   };
@@ -463,7 +471,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
 function wireLongRunning(
   base: Base,
   { connections, diagnostics, router }: DataPath,
-  { change, scripts, reports }: Admin,
+  { change, scripts, reports, schedule }: Admin,
 ): LongRunning {
   const { ports, options, clock, nested } = base;
   const feeds = new GatewayFeeds({
@@ -474,7 +482,7 @@ function wireLongRunning(
   const cursors = new SearchCursors(options.nodeId, clock, base.queries);
   const procedures = new Procedures({ ...base, connections, cursors, scripts, change });
   const [restores, keyMigrations] = [new Restores(base), new KeyMigrations(ports)];
-  const gate = new RelocationGate({ ...base, router, connections });
+  const gate = new RelocationGate({ ...base, router, connections, schedule });
   const relocations = new Relocations({ ...base, gate, change });
   const gatherer = new QueueGatherer({
     ...base,

@@ -3,13 +3,12 @@
  * connection is blocked until the pause changes. See docs/internals/architecture.md.
  */
 import { errorText, latin1Bytes } from '#libs/foundation/kernel';
-import { type ClientWait, type Command, hcTx, type Request } from '#libs/commands';
+import type { ClientWait, Command, Request } from '#libs/commands';
 import type { BlockedClients } from '../blocking/blocked-clients.js';
 import type { GatewayBase } from '../context/gateway-base.js';
-import type { OperationRouter } from '../routing/operation-router.js';
+import type { GatewaySchedule } from '../schedule/gateway-schedule.js';
 import type { ScriptItems } from '../scripts/script-items.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { Submitter } from '../transactions/jobs/submitter.js';
 import { HeldCommands, type HeldScope } from './held-commands.js';
 import { modeAt, NEVER_PAUSED, type PauseState } from './pause-state.js';
 
@@ -19,10 +18,9 @@ const PAUSED = latin1Bytes(`-${errorText('PAUSED')}\r\n`);
 const HELD: ClientWait = { isWaiting: true, interrupt: () => false };
 
 export interface PauseGateParts extends GatewayBase {
-  readonly router: OperationRouter;
-  readonly submitter: Submitter;
+  readonly schedule: GatewaySchedule;
   readonly scriptCalls: ScriptItems;
-  readonly connections: { unblock(session: GatewaySession): void; sessions(): Iterable<GatewaySession> };
+  readonly connections: { unblock(session: GatewaySession): void };
   /** Until the pause has settled, blocked clients may take the elements of earlier writes. */
   readonly blocked: BlockedClients;
   /** `caller` is a REST request, and `nested` a step of a command that has already begun. */
@@ -111,22 +109,12 @@ export class PauseGate {
   }
 
   private readonly checkSettled = (): void => {
-    this.isCheckDue = this.isSettling && !this.isStopping && this.hasWritesInFlight();
+    this.isCheckDue = this.isSettling && !this.isStopping && this.parts.schedule.hasWrites();
     if (this.isCheckDue) return void this.parts.timers.after(SETTLE_CHECK_MS, this.checkSettled);
     if (!this.isSettling || this.isStopping) return;
     this.isSettling = false;
     this.release();
   };
-
-  /** Whether a command that the gateway has accepted may still change an entry. No command may be on the call stack. */
-  private hasWritesInFlight(): boolean {
-    const { commands, router, blocked, submitter, scriptCalls, connections } = this.parts;
-    if (submitter.pendingCount + scriptCalls.fetchCount > 0) return true;
-    const mayWrite = (id: number): boolean => id === hcTx.id || commands.byId(id)?.flags.includes('write') === true;
-    if (router.operations.hasCommand(mayWrite) || router.deferred.hasCommand(mayWrite)) return true;
-    for (const { schedule } of connections.sessions()) if (schedule.sendLarge !== undefined) return true;
-    return blocked.hasUnresolvedAttempts;
-  }
 
   /** Lets the held commands pass through {@link holds} again, under the current rules. */
   private release(): void {

@@ -7,6 +7,7 @@ import { type RoutingTable, slotPrefixesOf } from '#libs/control/cluster';
 import { slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { OperationRouter } from '../routing/operation-router.js';
+import type { GatewaySchedule } from '../schedule/gateway-schedule.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 
 /** Commands are held for this long, or for `limits.max_pause_ms` if that is longer. */
@@ -14,6 +15,7 @@ const MIN_HOLD_MS = 15_000;
 
 export interface RelocationGateParts extends GatewayBase {
   readonly router: OperationRouter;
+  readonly schedule: GatewaySchedule;
   readonly connections: {
     unblock(session: GatewaySession): void;
     sessions(): Iterable<GatewaySession>;
@@ -26,10 +28,8 @@ interface Hold {
   readonly prefixes: SlotPrefixes | undefined;
   readonly beganAtMs: number;
   readonly endsAtMs: number;
-  /** The clients that have planned operations, and have yet to send them. */
-  unsent: readonly GatewaySession[];
-  /** Once there are none: the operations before this ordinal may use moving keys. */
-  ordinal?: number;
+  /** Returns whether the operations that were planned before the relocation have ended. */
+  readonly hasSettled: () => boolean;
 }
 
 export class RelocationGate {
@@ -63,7 +63,7 @@ export class RelocationGate {
         prefixes: slotPrefixesOf({ name: store.name, together: pending.together }),
         beganAtMs: router.clock.monotonicMs(),
         endsAtMs: router.clock.monotonicMs() + Math.max(MIN_HOLD_MS, router.failover.maxPauseMs()),
-        unsent: [...connections.sessions()].filter(({ schedule }) => schedule.hasUnsent),
+        hasSettled: this.parts.schedule.watchPlanned(),
       };
   }
 
@@ -75,18 +75,9 @@ export class RelocationGate {
     return true;
   }
 
-  /** Whether this gateway knows of the relocation, and has no earlier operation left. WAIT can take long, and uses no key. */
+  /** Whether this gateway knows of the relocation, and has no earlier operation left. */
   isSettled(id: number): boolean {
-    const { current } = this;
-    const { router, commands } = this.parts;
-    if (current?.id !== id) return false;
-    current.unsent = current.unsent.filter(({ schedule }) => schedule.hasUnsent);
-    if (current.unsent.length > 0) return false;
-    current.ordinal ??= router.operations.nextOrdinal();
-    return !router.operations.hasCommand(
-      (commandId) => commands.byId(commandId)?.ignoresEntries !== true,
-      current.ordinal,
-    );
+    return this.current?.id === id && this.current.hasSettled();
   }
 
   /** How long this gateway has known of the pending relocation. */
