@@ -6,7 +6,8 @@ import { MEMORY_ROUTE } from './api/prefixes.js';
 import { COMMAND_ROUTE, type Session, SessionContext } from './api/session.js';
 import { useResource } from './api/use-resource.js';
 import { ChangesPage } from './pages/changes/changes-page.js';
-import { CommandsPage } from './pages/commands/commands-page.js';
+import { CommandsNotice, CommandsPage, useUnloadWarning } from './pages/commands/commands-page.js';
+import { dropLines } from './pages/commands/line-queue.js';
 import { forgetCommands } from './pages/commands/transcript.js';
 import { DiagnosticsPage } from './pages/diagnostics-page.js';
 import { EventsPage } from './pages/events-page.js';
@@ -60,10 +61,12 @@ export function App(): ReactNode {
   const [state, setState] = useState<'admitted' | 'logged-out' | 'expired'>('admitted');
   const leave = (next: 'logged-out' | 'expired'): void => {
     setAuthorization(undefined);
+    dropLines();
     forgetCommands();
     setState((old) => (old === 'admitted' ? next : old));
   };
   useEffect(() => watchUnauthorized(() => leave(hasAuthorization() ? 'expired' : 'logged-out')), []);
+  useUnloadWarning();
   const logOut = (): void => {
     // The next user may have no right to the selected store or database.
     if (hasAuthorization()) location.replace(`#/${routeOf(location.hash).page}`);
@@ -109,6 +112,7 @@ function Pages({ onLeave }: { readonly onLeave: () => void }): ReactNode {
         ) : (
           <PageBoundary key={current.path}>
             <h1 className="unseen">{current.title}</h1>
+            {current.Page !== CommandsPage && <CommandsNotice />}
             <current.Page />
           </PageBoundary>
         )}

@@ -1,5 +1,5 @@
 // Opens the web console in Chromium on a new server or cluster, and operates it as a user does.
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, Route } from 'playwright-core';
 import { launchChromium, openConsole, type Tab } from '../support/browser.js';
 import {
   type Endpoint,
@@ -100,6 +100,25 @@ export function useConsole(onOpen: (opened: { page: Page; redis: RawConnection }
     return (await entry.locator('> :not(:first-child)').allTextContents()).join('');
   }
 
+  /** Performs `action`, and holds back the next request to `path` until `meanwhile` has ended. */
+  async function holding(
+    path: RegExp,
+    action: () => Promise<unknown>,
+    meanwhile: () => Promise<unknown>,
+  ): Promise<void> {
+    let hold: (route: Route) => void;
+    const held = new Promise<Route>((resolve) => (hold = resolve));
+    await page.route(path, (route) => hold(route), { times: 1 });
+    await action();
+    const route = await held;
+    await meanwhile().finally(() => route.continue());
+  }
+
+  async function paste(lines: string[]): Promise<void> {
+    await commandInput().fill(lines.join('\n'));
+    await commandInput().press('Enter');
+  }
+
   async function logIn(user: string, password: string): Promise<void> {
     await page.getByLabel('User').fill(user);
     await page.getByLabel('Password').fill(password);
@@ -187,6 +206,8 @@ export function useConsole(onOpen: (opened: { page: Page; redis: RawConnection }
     namesIn,
     keyRow,
     enter,
+    paste,
+    holding,
     logIn,
   };
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { screenshot } from '../support/browser.js';
+import { explorationSize } from '../support/long-run.js';
 import type { RawConnection } from '../support/raw-connection.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
@@ -35,6 +36,8 @@ const {
   commandInput,
   keyRow,
   enter,
+  paste,
+  holding,
   logIn,
 } = useConsole((opened) => ({ page, redis } = opened));
 
@@ -360,6 +363,52 @@ describe('the console of a standalone server', () => {
     const values = await run('MGET tmp keep made');
     for (const line of ['FLUSHDB', 'SELECT 0']) await run(line);
     expect(values).toEqual([null, '3', '3']);
+  });
+
+  scenario('continues a paste on another page, and sums it up with the errors that have scrolled away', async () => {
+    await visit('commands?store=default&database=0');
+    // The transcript keeps 100 commands.
+    const count = explorationSize({ short: 2, long: 300 });
+    const lines = ['SELECT 6', 'NOPE', ...Array.from({ length: count }, () => 'INCR pasted'), 'KEYS *', 'DEL pasted'];
+    await holding(
+      /\/command\?/,
+      () => paste(lines),
+      async () => {
+        await goTo('Search');
+        await page.getByText(`${lines.length} commands left to run.`).waitFor();
+      },
+    );
+    await page.getByText('2 commands left to run. The next one needs your confirmation.').waitFor();
+    await page.getByRole('link', { name: 'Show the commands' }).click();
+    await dialog().getByText('default[6]> KEYS *').waitFor();
+    await confirm('Run');
+    const log = page.getByRole('log');
+    await log
+      .getByText(
+        `${count + 4} commands: ${count + 3} succeeded, 1 failed, 0 not run. Command 2 failed: NOPE (error) ERR unknown command`,
+      )
+      .waitFor();
+    await log.getByText(`(integer) ${count}`).waitFor();
+    await button('Clear').click();
+  });
+
+  scenario('stops a paste on request, and at a logout', async () => {
+    const start = () => paste(['INCR stopped', 'INCR stopped', 'INCR stopped']);
+    await holding(/\/command\?/, start, async () => {
+      await button('Stop 2 waiting commands').click();
+      await goTo('Search');
+      await page.getByText('3 commands left to run.').waitFor();
+    });
+    await page.getByRole('status').getByText('3 commands: 1 succeeded, 0 failed, 2 not run.').waitFor();
+    await goTo('Command line');
+    await holding(/\/command\?/, start, async () => {
+      await button('Log out default').click();
+      await logIn('default', PASSWORD);
+      await commandInput().waitFor();
+    });
+    await until('the line that was sent has run', async () => (await run('GET stopped')) !== '1', 60_000);
+    expect(await enter('GETDEL stopped')).toBe('"2"');
+    await button('Clear').click();
   });
 
   scenario('creates keys of any type with a TTL, and adds no newline to their names', async () => {

@@ -20,6 +20,7 @@ import { commandOf, completionsOf } from './completion.js';
 import { formatBytes, formatExactTime, formatMs } from './format.js';
 import { formattedJson } from './json.js';
 import { KeyTree, MAX_FOLDER_ENTRIES } from './key-tree.js';
+import { PasteReport } from './paste-report.js';
 import { hitRatioBetween, hotReadsBetween, trafficBetween } from './rates.js';
 import { replyText } from './reply-text.js';
 import { filterProblem } from './filter-problem.js';
@@ -299,4 +300,20 @@ it('warns of the changes of a store that remove data, and of no others', () => {
   for (const change of [{}, { max_ttl_ms: 0 }, { max_ttl_ms: 1001 }, { policy: 'noeviction', memory_limit_bytes: 5 }])
     expect(removalWarnings(cache, change)).toEqual([]);
   expect(removalWarnings({ policy: 'noeviction' }, { policy: 'lru' })).toHaveLength(1);
+});
+
+it('sums up a paste, and names its first failures and the first command that did not run', () => {
+  const report = new PasteReport(33);
+  report.succeed();
+  expect(report.hasProblems).toBe(false);
+  for (let i = 0; i < 30; i++) report.fail(`INCR ${'k'.repeat(1000 * i)}`, 'ERR no');
+  for (const line of ['GET a', 'GET b']) report.skip(line);
+  const lines = report.text.split('\n');
+  expect(lines.slice(0, 3)).toEqual([
+    '33 commands: 1 succeeded, 30 failed, 2 not run.',
+    'Command 2 failed: INCR ',
+    '  ERR no',
+  ]);
+  expect(lines.slice(41)).toEqual(['Further failures are not listed.', 'Not run from command 32 on: GET a']);
+  expect(report.text.length).toBeLessThan(6000);
 });

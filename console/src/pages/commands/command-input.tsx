@@ -10,7 +10,7 @@ const MAX_ROWS = 8;
 interface CommandInputProps {
   readonly prompt: string;
   readonly commands: readonly CommandDescription[];
-  readonly onRun: (line: string) => void;
+  readonly onRun: (lines: readonly string[]) => void;
 }
 
 interface Editing {
@@ -39,10 +39,9 @@ export function CommandInput({ prompt, commands, onRun }: CommandInputProps): Re
   };
   const run = (): void => {
     setEditing({ line: '' });
-    for (const each of commandLines(line)) {
-      addToHistory(each);
-      onRun(each);
-    }
+    const lines = commandLines(line);
+    for (const each of lines) addToHistory(each);
+    onRun(lines);
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     const actions: Partial<Record<string, () => void>> = {

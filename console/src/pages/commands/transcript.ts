@@ -1,5 +1,5 @@
 /** The commands of this tab with their replies, and the history of lines. Both outlast a visit to another page. */
-import { useSyncExternalStore } from 'react';
+import { SharedState, useShared } from '../../data/shared-state.js';
 import { browserStorage } from '../../data/storage.js';
 
 const MAX_ENTRIES = 100;
@@ -19,37 +19,34 @@ export interface Outcome {
 
 export interface Entry {
   readonly id: number;
-  readonly prompt: string;
-  readonly line: string;
+  /** The summary of a paste has no command. */
+  readonly command?: { readonly prompt: string; readonly line: string };
   /** Undefined while the command runs. */
   readonly outcome?: Outcome;
 }
 
-let entries: readonly Entry[] = [];
+const entries = new SharedState<readonly Entry[]>([]);
 let lastId = 0;
 let history: readonly string[] = browserStorage('session')?.getItem(STORAGE_KEY)?.split('\n').filter(Boolean) ?? [];
-const listeners = new Set<() => void>();
-
-function subscribe(listener: () => void): () => void {
-  listeners.add(listener);
-  return () => listeners.delete(listener);
-}
 
 function update(next: readonly Entry[]): void {
   let chars = 0;
   const oldest = next.findLastIndex(({ outcome }) => (chars += outcome?.text.length ?? 0) > MAX_TRANSCRIPT_CHARS);
-  entries = next.slice(Math.max(0, oldest)).slice(-MAX_ENTRIES);
-  for (const listener of listeners) listener();
+  entries.set(next.slice(Math.max(0, oldest)).slice(-MAX_ENTRIES));
 }
 
-export const useTranscript = (): readonly Entry[] => useSyncExternalStore(subscribe, () => entries);
+export const useTranscript = (): readonly Entry[] => useShared(entries);
 export const clearTranscript = (): void => update([]);
 
 /** Returns the function that adds the outcome. */
 export function beginEntry(prompt: string, line: string): (outcome: Outcome) => void {
   const id = ++lastId;
-  update([...entries, { id, prompt, line }]);
-  return (outcome) => update(entries.map((entry) => (entry.id === id ? { ...entry, outcome } : entry)));
+  update([...entries.value, { id, command: { prompt, line } }]);
+  return (outcome) => update(entries.value.map((entry) => (entry.id === id ? { ...entry, outcome } : entry)));
+}
+
+export function addSummary(outcome: Outcome): void {
+  update([...entries.value, { id: ++lastId, outcome }]);
 }
 
 /** Oldest first. */
