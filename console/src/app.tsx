@@ -5,9 +5,10 @@ import { get, hasAuthorization, setAuthorization, watchUnauthorized } from './ap
 import { MEMORY_ROUTE } from './api/prefixes.js';
 import { COMMAND_ROUTE, type Session, SessionContext } from './api/session.js';
 import { useResource } from './api/use-resource.js';
+import { useShared } from './data/shared-state.js';
 import { ChangesPage } from './pages/changes/changes-page.js';
 import { CommandsNotice, CommandsPage, useUnloadWarning } from './pages/commands/commands-page.js';
-import { dropLines } from './pages/commands/line-queue.js';
+import { drainedQueues, dropLines } from './pages/commands/line-queue.js';
 import { forgetCommands } from './pages/commands/transcript.js';
 import { DiagnosticsPage } from './pages/diagnostics-page.js';
 import { EventsPage } from './pages/events-page.js';
@@ -83,8 +84,9 @@ export function App(): ReactNode {
 function Pages({ onLeave }: { readonly onLeave: () => void }): ReactNode {
   const route = useRoute();
   const { page } = route;
-  // Rights and stores can change, so they are read again for each page.
-  const resource = useResource('session', () => get<Session>('session'), { revision: page });
+  // Rights, stores and databases can change, so they are read again for each page and place, and after commands.
+  const revision = `${pageLink(page, route)} ${useShared(drainedQueues)}`;
+  const resource = useResource('session', () => get<Session>('session'), { revision });
   const session = resource.data;
   if (session === undefined) {
     return (

@@ -608,6 +608,16 @@ describe('the console of a standalone server', () => {
     await run('CONFIG SET databases 250');
     await run('STORE CREATE billing');
     await run('ACL SETUSER billing on >secret store=billing ~* +@all -@admin');
+    const selector = page.getByLabel('Database');
+    await holding(
+      /\/session$/,
+      () => enter('SELECT 200'),
+      async () => {
+        await page.locator('label').getByText('default[200]>').waitFor();
+        expect(await selector.inputValue()).toBe('200');
+      },
+    );
+    await selector.locator('option[value="249"]').waitFor({ state: 'attached' });
     expect([await enter('SELECT billing 249'), await enter('SET invoice due')]).toEqual(['OK', 'OK']);
     await button('Log out default').click();
     await logIn('billing', 'secret');

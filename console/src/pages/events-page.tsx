@@ -5,10 +5,12 @@ import { usePolled } from '../api/use-resource.js';
 import { formatTime } from '../data/format.js';
 import { Loaded } from '../parts/feedback.js';
 import { Card, Table } from '../parts/layout.js';
+import { Options } from '../parts/options.js';
 import { setParameters, useRoute } from '../route.js';
 
 const MAX_EVENTS = 200;
 const TYPES = ['cluster', 'node', 'partition', 'store', 'setting', 'user', 'script', 'audit'];
+const ALL = TYPES.join(',');
 /** One failover causes an event for each partition, which would hide all others. */
 const WITHOUT_PARTITIONS = TYPES.filter((type) => type !== 'partition').join(',');
 const TONES: Readonly<Record<string, string>> = {
@@ -27,10 +29,8 @@ export function EventsPage(): ReactNode {
   const filter = (
     <select aria-label="Event type" value={type} onChange={(event) => setParameters({ type: event.target.value })}>
       <option value={WITHOUT_PARTITIONS}>All except partitions</option>
-      <option value={TYPES.join(',')}>All</option>
-      {TYPES.map((each) => (
-        <option key={each}>{each}</option>
-      ))}
+      <option value={ALL}>All</option>
+      <Options values={TYPES} selected={[WITHOUT_PARTITIONS, ALL].includes(type) ? undefined : type} />
     </select>
   );
   return (

@@ -9,6 +9,7 @@ import { BytesText } from '../parts/bytes-text.js';
 import { Empty, Loaded } from '../parts/feedback.js';
 import { fieldText, withFields } from '../parts/form.js';
 import { Card, Table } from '../parts/layout.js';
+import { Options } from '../parts/options.js';
 import { usePlace } from '../parts/place-select.js';
 import { keysLink, setParameters, useRoute } from '../route.js';
 
@@ -32,9 +33,7 @@ export function SearchPage(): ReactNode {
   const choose = (name: string): void => location.assign(`#/search?${new URLSearchParams({ store: name })}`);
   const choice = (
     <select aria-label="Store" value={store} onChange={(event) => choose(event.target.value)}>
-      {[...new Set([...stores, store])].map((name) => (
-        <option key={name}>{name}</option>
-      ))}
+      <Options values={stores} selected={store} />
     </select>
   );
   return (
@@ -65,11 +64,7 @@ function QueryForm({ store, indexes }: { readonly store: string; readonly indexe
     <>
       <form className="row" onSubmit={search}>
         <select aria-label="Index" value={index} onChange={(event) => setParameters({ index: event.target.value })}>
-          {[...new Set([...indexes, index])].map((name) => (
-            <option key={name} value={name}>
-              {name}
-            </option>
-          ))}
+          <Options values={indexes} selected={index} />
         </select>
         <AddressInput name="query" aria-label="Query" value={query ?? '*'} size={60} required />
         <button className="primary">Search</button>

@@ -3,6 +3,7 @@ import { type ReactNode, use } from 'react';
 import type { Database } from '../api/keys.js';
 import { SessionContext } from '../api/session.js';
 import { type Route, useRoute } from '../route.js';
+import { Options } from './options.js';
 
 export function placeOf({ parameters }: Route, stores: readonly string[]): Database {
   return { store: parameters.get('store') ?? stores[0] ?? 'default', database: Number(parameters.get('database')) };
@@ -19,9 +20,7 @@ export function StoreSelect({ linkTo }: { readonly linkTo: (store: string) => st
     <label>
       Store
       <select value={store} onChange={(event) => location.assign(linkTo(event.target.value))}>
-        {[...new Set([...stores, store])].map((name) => (
-          <option key={name}>{name}</option>
-        ))}
+        <Options values={stores} selected={store} />
       </select>
     </label>
   );
@@ -39,9 +38,7 @@ export function PlaceSelect({ linkTo }: { readonly linkTo: (place: Database) => 
           value={database}
           onChange={(event) => location.assign(linkTo({ store, database: Number(event.target.value) }))}
         >
-          {Array.from({ length: databases }, (_, each) => (
-            <option key={each}>{each}</option>
-          ))}
+          <Options values={Array.from({ length: databases }, (_, each) => each)} selected={database} />
         </select>
       </label>
     </>

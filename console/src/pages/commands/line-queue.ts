@@ -46,6 +46,8 @@ let onSelect: ((from: Database, to: Database) => void) | undefined;
 /** The number of lines that have not ended. */
 export const pendingLines = new SharedState(0);
 export const openQuestion = new SharedState<Question | undefined>(undefined);
+/** Counts the times that the queue has become empty. */
+export const drainedQueues = new SharedState(0);
 /** Describes a failure that happened while another page was open. */
 export const unseenFailure = new SharedState<string | undefined>(undefined);
 
@@ -105,6 +107,7 @@ async function drain(own: Batch[]): Promise<void> {
     if (lines.length > 1) addSummary({ text: report.text, isError: report.hasProblems });
     if (report.hasProblems && onSelect === undefined) unseenFailure.set(report.headline);
   }
+  drainedQueues.set(drainedQueues.value + 1);
 }
 
 /** Lines that were entered for another place stay there. */

@@ -6,6 +6,7 @@ import { BytesText } from '../../parts/bytes-text.js';
 import { Choice } from '../../parts/choice.js';
 import { fieldText, withFields } from '../../parts/form.js';
 import { Card } from '../../parts/layout.js';
+import { Options } from '../../parts/options.js';
 import { setParameters } from '../../route.js';
 import { KEY_TYPES } from './collection-kinds.js';
 import { DOCUMENT_TYPE } from './document-value.js';
@@ -54,9 +55,7 @@ export function KeySearch({ rows, revision }: KeySearchProps): ReactNode {
           onChange={({ target }) => search(new FormData(target.form!), target.value)}
         >
           <option value="">Any type</option>
-          {[...KEY_TYPES, DOCUMENT_TYPE].map((type) => (
-            <option key={type}>{type}</option>
-          ))}
+          <Options values={[...KEY_TYPES, DOCUMENT_TYPE]} selected={type} />
         </select>
         <button>Search</button>
       </form>

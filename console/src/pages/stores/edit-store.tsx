@@ -6,6 +6,7 @@ import { DURATION, type Quantity, SIZE } from '../../data/quantities.js';
 import { removalWarnings } from '../../data/store-removals.js';
 import { Notices } from '../../parts/feedback.js';
 import { Dialog, fieldText } from '../../parts/form.js';
+import { Options } from '../../parts/options.js';
 import { fieldAmount, QuantityField } from '../../parts/quantity-field.js';
 import { labelOf, settingText } from './store-settings.js';
 
@@ -97,9 +98,7 @@ function SettingField({ field, choices, quantity, value }: Setting & { readonly 
       {field === 'replicas' && ' (can only be raised)'}
       {choices ? (
         <select name={name} defaultValue={value}>
-          {[...new Set([...choices, value])].map((choice) => (
-            <option key={choice}>{choice}</option>
-          ))}
+          <Options values={choices} selected={value} />
         </select>
       ) : (
         <input name={name} defaultValue={value} inputMode="numeric" pattern="[0-9]+" required />
