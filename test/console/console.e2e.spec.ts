@@ -328,6 +328,31 @@ describe('the console of a standalone server', () => {
     await run('DEL ticking');
   });
 
+  scenario('keeps a TTL that another client has set, and follows one that was extended', async () => {
+    await run('SET lease v');
+    await showKey('lease');
+    await button('Set TTL').click();
+    await dialog().getByText('No TTL').waitFor();
+    await run('EXPIRE lease 1000');
+    await confirm('Save');
+    expect(await run('TTL lease')).toBeGreaterThan(0);
+    await search('Pattern', 'lease');
+    await visit(`keys?match=lease&key=${Buffer.from('lease').toString('base64url')}`);
+    const shows = (time: RegExp) =>
+      Promise.all([card('Selected key'), keyRow('lease')].map((part) => part.getByText(time).waitFor()));
+    await shows(/\d min$/);
+    await run('EXPIRE lease 864000');
+    await button('Set TTL').click();
+    await dialog().getByText('Expires in 10 d').waitFor();
+    await confirm('Cancel');
+    // The page's clock passes the expiry that it has read.
+    await page.evaluate(
+      '{ const now = Date.now; Date.now = () => now() + 2e6; globalThis.resetClock = () => (Date.now = now); }',
+    );
+    await shows(/10 d$/).finally(() => page.evaluate('void resetClock()'));
+    await run('DEL lease');
+  });
+
   scenario('keeps the database across pages and in an open dialog, and runs each pasted line by itself', async () => {
     await run('MSET tmp 0 keep 0');
     await goTo('Command line');

@@ -9,9 +9,11 @@ interface QuantityFieldProps {
   readonly quantity: Quantity;
   /** 0 for none. */
   readonly initial?: number;
+  /** For a field that appears after its dialog has opened. */
+  readonly takesFocus?: boolean;
 }
 
-export function QuantityField({ name, quantity, initial = 0 }: QuantityFieldProps): ReactNode {
+export function QuantityField({ name, quantity, initial = 0, takesFocus }: QuantityFieldProps): ReactNode {
   const [text, setText] = useState(initial === 0 ? '' : quantity.typed(initial));
   const id = useId();
   const amount = amountOf(quantity, text);
@@ -27,6 +29,7 @@ export function QuantityField({ name, quantity, initial = 0 }: QuantityFieldProp
           aria-invalid={amount === undefined}
           autoCapitalize="off"
           autoComplete="off"
+          autoFocus={takesFocus}
           onChange={(event) => setText(event.target.value)}
         />
       </label>

@@ -1,7 +1,7 @@
 /** One key: its type, TTL, value and history. */
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { explain, nullIf } from '../../api/client.js';
-import { getForKey, KEY_GONE, type KeyAddress, MAX_KEY_BYTES, sendForKey } from '../../api/keys.js';
+import { describeKeys, getForKey, KEY_GONE, type KeyAddress, MAX_KEY_BYTES, sendForKey } from '../../api/keys.js';
 import type { KeyMetadata } from '../../api/replies.js';
 import { useResource } from '../../api/use-resource.js';
 import { counted, formatBytes } from '../../data/format.js';
@@ -76,9 +76,7 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
             </h2>
             <div className="row">
               <button onClick={reload}>Refresh</button>
-              {entry.data && (
-                <KeyActions address={address} expiryMs={entry.data.expiryMs} onChange={reload} onDelete={reloadAll} />
-              )}
+              {entry.data && <KeyActions address={address} onChange={reload} onDelete={reloadAll} />}
             </div>
           </header>
           <Loaded resource={entry}>
@@ -93,7 +91,7 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
                       {isCollectionType(data.type) ? counted(data.length, 'element') : formatBytes(data.length)}
                     </span>
                     <span className="muted">
-                      <Expiry expiryMs={data.expiryMs} />
+                      <Expiry key={data.expiryMs} address={address} initialMs={data.expiryMs} />
                     </span>
                   </p>
                   {data.string && <StringValue address={address} entry={data.string} onChange={reload} />}
@@ -130,16 +128,15 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
 
 interface KeyActionsProps {
   readonly address: KeyAddress;
-  readonly expiryMs: number | null;
   readonly onChange: () => void;
   readonly onDelete: () => void;
 }
 
-function KeyActions({ address, expiryMs, onChange, onDelete }: KeyActionsProps): ReactNode {
+function KeyActions({ address, onChange, onDelete }: KeyActionsProps): ReactNode {
   return (
     <>
       <MayWrite command="PEXPIRE">
-        <DialogOpener label="Set TTL" subject={{ address, expiryMs, onChange }}>
+        <DialogOpener label="Set TTL" subject={{ address, onChange }}>
           {(opened, close) => <TtlDialog {...opened} onClose={close} />}
         </DialogOpener>
       </MayWrite>
@@ -161,32 +158,70 @@ function KeyActions({ address, expiryMs, onChange, onDelete }: KeyActionsProps):
   );
 }
 
-function Expiry({ expiryMs }: { readonly expiryMs: number | null }): ReactNode {
-  return expiryMs === null ? 'No TTL' : <Countdown expiryMs={expiryMs} label="Expires in " />;
+/** Resolves with null for a key without a TTL. Unlike its metadata, a key's description does not renew an idle TTL. */
+async function readExpiry(address: KeyAddress): Promise<number | null | 'gone'> {
+  const [{ status, ttl_ms: ttlMs }] = await describeKeys(address, [address.key]);
+  if (status === 404) return 'gone';
+  if (ttlMs === undefined) throw new Error('The TTL could not be read.');
+  return expiryOf(ttlMs);
 }
 
+/** When the time is up, it reads only the TTL again, so that an open editor keeps its text. */
+function Expiry({
+  address,
+  initialMs,
+}: {
+  readonly address: KeyAddress;
+  readonly initialMs: number | null;
+}): ReactNode {
+  const [expiry, setExpiry] = useState<number | null | 'gone'>(initialMs);
+  if (expiry === null) return 'No TTL';
+  if (expiry === 'gone') return 'Expired or deleted';
+  // After a failure, the countdown keeps saying that the expiry is due.
+  const check = (): void => void readExpiry(address).then(setExpiry, () => undefined);
+  return <Countdown expiryMs={expiry} label="Expires in " onDue={check} />;
+}
+
+/** It reads the TTL when it opens, because the page's can be old. */
 function TtlDialog({
   address,
-  expiryMs,
   onChange,
   onClose,
 }: Omit<KeyActionsProps, 'onDelete'> & { readonly onClose: () => void }): ReactNode {
-  const [initialMs] = useState(() => (expiryMs === null ? 0 : Math.max(1, expiryMs - Date.now())));
+  const current = useResource('ttl', async () => {
+    const expiryMs = await readExpiry(address);
+    if (expiryMs === 'gone') throw new Error(KEY_GONE);
+    return { expiryMs, ttlMs: expiryMs === null ? 0 : Math.max(1, expiryMs - Date.now()) };
+  });
   const save = async (fields: FormData): Promise<void> => {
-    const text = fieldText(fields, TTL_FIELD).trim();
-    // The figure in the field ages while the dialog is open, so sending it would extend the key's life.
-    if (initialMs > 0 && text === TTL.typed(initialMs)) return onChange();
+    // An untouched field is not sent: its figure has aged, and another client may have set a TTL meanwhile.
+    const initialMs = current.data?.ttlMs;
+    if (fieldText(fields, TTL_FIELD).trim() === (initialMs ? TTL.typed(initialMs) : '')) return onChange();
     const ttlMs = fieldTtl(fields, TTL_FIELD);
     if (ttlMs === undefined) await sendForKey('DELETE', 'ttl', address);
     else await sendForKey('PUT', 'ttl', address, { json: { ttl_ms: ttlMs } }).catch(explain({ NO_SUCH_KEY: KEY_GONE }));
     onChange();
   };
   return (
-    <Dialog title="Set the TTL" place={address} confirm="Save" action={save} onClose={onClose}>
-      <p>
-        <Expiry expiryMs={expiryMs} />. The key is deleted when the time is up. Leave the field empty to remove the TTL.
-      </p>
-      <QuantityField name={TTL_FIELD} quantity={TTL} initial={initialMs} />
+    <Dialog
+      title="Set the TTL"
+      place={address}
+      confirm="Save"
+      isDisabled={!current.data}
+      action={save}
+      onClose={onClose}
+    >
+      <Loaded resource={current}>
+        {({ expiryMs, ttlMs }) => (
+          <>
+            <p>
+              <Expiry address={address} initialMs={expiryMs} />. The key is deleted when the time is up. Clear the field
+              to remove the TTL.
+            </p>
+            <QuantityField key={ttlMs} name={TTL_FIELD} quantity={TTL} initial={ttlMs} takesFocus />
+          </>
+        )}
+      </Loaded>
     </Dialog>
   );
 }

@@ -38,7 +38,7 @@ interface KeyRowsProps {
 }
 
 export function KeyRows({ context, names, prefix = '', depth = 0 }: KeyRowsProps): ReactNode {
-  const { descriptions, error } = useDescriptions(context, names);
+  const { descriptions, error, describeAgain } = useDescriptions(context, names);
   const rows = names.map((name) => {
     const key = fromLatin1(name);
     const { status, type, ttl_ms: ttlMs, expiryMs, memory_bytes: bytes } = descriptions.get(name) ?? {};
@@ -53,7 +53,11 @@ export function KeyRows({ context, names, prefix = '', depth = 0 }: KeyRowsProps
           <BytesText bytes={key.subarray(prefix.length)} />
         </a>
         <span>{status === 404 ? 'gone' : type && <TypeBadge type={type} />}</span>
-        <span>{ttlMs === null ? '–' : expiryMs != null && <Countdown expiryMs={expiryMs} />}</span>
+        <span>
+          {ttlMs === null
+            ? '–'
+            : expiryMs != null && <Countdown expiryMs={expiryMs} onDue={() => describeAgain(name)} />}
+        </span>
         <span>{bytes !== undefined && formatBytes(bytes)}</span>
       </div>
     );
@@ -74,7 +78,7 @@ export function TypeBadge({ type }: { readonly type: string }): ReactNode {
   );
 }
 
-/** Describes each name once per revision. A search adds names while it runs. */
+/** Describes each name once per revision, and again when its TTL is over. A search adds names while it runs. */
 function useDescriptions({ place, revision }: RowContext, names: readonly string[]) {
   const isAllowed = useMay('POST stores/{store}/batch/describe');
   const [descriptions, setDescriptions] = useState<
@@ -102,5 +106,10 @@ function useDescriptions({ place, revision }: RowContext, names: readonly string
         setError(new Error(`Types, TTLs and sizes are missing. ${failure.message}`)),
       ),
   );
-  return { descriptions, error };
+  // The next render describes all names that have become due in one request.
+  const describeAgain = (name: string): void => {
+    asked.current.delete(name);
+    setDescriptions((old) => new Map(old));
+  };
+  return { descriptions, error, describeAgain };
 }
