@@ -301,6 +301,7 @@ describe('the safeguards of the console on a cluster', () => {
     });
     await goTo('Stores');
     await row('Stores', 'jobs').getByText('read-only').waitFor();
+    await row('Stores', 'default').getByText('under-replicated').waitFor();
     await screenshot(page, 'read-only');
   });
 });

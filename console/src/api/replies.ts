@@ -39,7 +39,7 @@ export interface Cluster {
   };
   readonly leader: { readonly id: string | null };
   readonly partitions: { readonly total: number; readonly served: number; readonly under_replicated: number };
-  readonly copies: { readonly wanted: number };
+  readonly copies: { readonly wanted: number; readonly possible: number };
   readonly nodes: readonly ClusterNode[];
   readonly absent: readonly string[];
 }

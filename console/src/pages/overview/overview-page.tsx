@@ -1,24 +1,35 @@
 /** The cluster at a glance: its problems, live metrics, the ring, the nodes and the moves in progress. */
 import { type ReactNode, useState } from 'react';
-import type { Cluster, Move, Partition, Store } from '../../api/replies.js';
+import type { Cluster, Move, Partition, Store, StoreStatistics } from '../../api/replies.js';
 import { usePolled } from '../../api/use-resource.js';
-import { counted, formatBytes, formatTime } from '../../data/format.js';
+import { formatBytes, formatTime } from '../../data/format.js';
+import { clusterProblems, clusterState } from '../../data/health.js';
 import { Badge, Loaded } from '../../parts/feedback.js';
 import { Card, Table } from '../../parts/layout.js';
 import { Metrics } from './metrics.js';
 import { NodeTable } from './node-table.js';
 import { nodeColors, Ring } from './ring.js';
 
+const STATISTICS_POLL_MS = 5000;
+
 export function OverviewPage(): ReactNode {
   const cluster = usePolled<Cluster>('cluster');
   const partitions = usePolled<{ partitions: Partition[] }>('cluster/partitions');
   const moves = usePolled<{ moves: Move[]; done_percent?: number }>('cluster/moves');
-  const outages = usePolled<{ stores: Store[] }>('stores').data?.stores.filter(({ outage }) => outage) ?? [];
+  const stores = usePolled<{ stores: Store[] }>('stores');
+  const statistics = usePolled<{ stores: StoreStatistics[] }>('cluster/stats', undefined, STATISTICS_POLL_MS);
+  const observed = cluster.data && {
+    cluster: cluster.data,
+    stores: stores.data?.stores ?? [],
+    statistics: statistics.data?.stores ?? [],
+  };
+  const state = observed && clusterState(observed);
+  const isIncomplete = [stores, statistics].some(({ isAllowed, data, error }) => isAllowed && (error || !data));
   const donePercent = moves.data?.done_percent;
   const colors = nodeColors(cluster.data?.nodes ?? []);
   return (
     <>
-      {cluster.data && <Problems cluster={cluster.data} outages={outages} />}
+      {observed && <Problems problems={clusterProblems(observed)} />}
       <Metrics />
       <div className="split">
         {partitions.isAllowed && (
@@ -29,7 +40,7 @@ export function OverviewPage(): ReactNode {
         {cluster.isAllowed && (
           <Card
             title="Nodes"
-            aside={cluster.data && !cluster.error && <Badge state={stateOf(cluster.data, outages)} />}
+            aside={state && !cluster.error && <Badge state={state === 'ok' && isIncomplete ? 'unknown' : state} />}
           >
             <Loaded resource={cluster}>
               {(data) => (
@@ -54,42 +65,7 @@ export function OverviewPage(): ReactNode {
   );
 }
 
-function stateOf({ state, health, refused_stores: refused }: Cluster, outages: readonly Store[]): string {
-  if (state !== 'ok') return state;
-  return health.state === 'ok' && refused.length + outages.length > 0 ? 'degraded' : health.state;
-}
-
-function Problems({ cluster, outages }: { readonly cluster: Cluster; readonly outages: readonly Store[] }): ReactNode {
-  const storesThatAre = (state: Store['outage']) =>
-    outages.filter(({ outage }) => outage === state).map(({ name }) => name);
-  const { health, partitions } = cluster;
-  const named = (label: string, names: readonly string[]) => names.length > 0 && `${label}: ${names.join(', ')}.`;
-  const partly = (label: string, count: number) => count > 0 && `${label}: ${counted(count, 'partition')}.`;
-  const problems = [
-    health.split && 'This gateway cannot reach a quorum of coordinators.',
-    partly('Not served', partitions.total - partitions.served),
-    named('Unavailable stores', [...new Set([...cluster.refused_stores, ...storesThatAre('unavailable')])]),
-    named('Stores that refuse writes', storesThatAre('read-only')),
-    named('Down', health.down_nodes),
-    named('Missing coordinators', health.missing_coordinators),
-    named('Cannot write their log', health.refusing_disks),
-    named(
-      'Busy',
-      health.busy_nodes.map(({ id, work }) => `${id} (${work})`),
-    ),
-    named('Slow', health.slow_nodes),
-    named(
-      'Sick',
-      health.sick_nodes.map(
-        ({ id, cause, demoted, obstacle }) => `${id} (${cause}, ${demoted ? 'demoted' : `not demoted: ${obstacle}`})`,
-      ),
-    ),
-    named('Overdue syncs', health.overdue_syncs),
-    named('Lagging replicas', health.lagging_replicas),
-    partly('Under-replicated', partitions.under_replicated),
-    named('Never joined', cluster.absent),
-    cluster.rebalance_stopped && 'Rebalancing is stopped.',
-  ].filter(Boolean);
+function Problems({ problems }: { readonly problems: readonly string[] }): ReactNode {
   return (
     problems.length > 0 && (
       <p role="status" className="notice">

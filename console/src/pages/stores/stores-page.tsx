@@ -1,10 +1,11 @@
 /** Lists the stores with their statistics, and creates, changes and drops them. */
 import { type ReactNode, use, useEffect, useRef, useState } from 'react';
 import { send, storePath } from '../../api/client.js';
-import type { Store, StoreStatistics } from '../../api/replies.js';
+import type { Cluster, Store, StoreStatistics } from '../../api/replies.js';
 import { SessionContext } from '../../api/session.js';
 import { usePolled } from '../../api/use-resource.js';
 import { formatBytes, formatCount, formatPercent, formatTime } from '../../data/format.js';
+import { storeHealth } from '../../data/health.js';
 import { historyProblems } from '../../data/history-problems.js';
 import { SIZE } from '../../data/quantities.js';
 import { Allowed } from '../../parts/allowed.js';
@@ -35,6 +36,7 @@ const MEMORY_LIMIT = labelOf('memory_limit_bytes');
 export function StoresPage(): ReactNode {
   const stores = usePolled<{ stores: Store[] }>('stores');
   const statistics = usePolled<{ stores: StoreStatistics[] }>('cluster/stats');
+  const cluster = usePolled<Cluster>('cluster');
   const name = useRoute().parameters.get('store');
   const selected = stores.data?.stores.find((store) => name === null || store.name === name);
   // Figures from before a failure would pass for the current ones.
@@ -62,7 +64,11 @@ export function StoresPage(): ReactNode {
                   store={store}
                   isSelected={store === selected}
                   statistics={figuresOf(store)}
-                  isStale={(stores.error ?? statistics.error) !== undefined}
+                  health={storeHealth(
+                    store,
+                    (stores.error ?? statistics.error) ? 'unknown' : figuresOf(store)?.health,
+                    cluster.data,
+                  )}
                 />
               ))}
             </Table>
@@ -117,16 +123,14 @@ function HistoryState({ store, statistics }: Pick<StoreRowProps, 'store' | 'stat
 interface StoreRowProps {
   readonly store: Store;
   readonly isSelected: boolean;
-  /** Whether the latest poll has failed. */
-  readonly isStale: boolean;
+  readonly health: string | undefined;
   readonly statistics: StoreStatistics | undefined;
 }
 
-function StoreRow({ store, isSelected, isStale, statistics: figures }: StoreRowProps): ReactNode {
+function StoreRow({ store, isSelected, health, statistics: figures }: StoreRowProps): ReactNode {
   const { routes, stores } = use(SessionContext);
   const mayBrowse = routes.includes('GET stores/{store}/scan') && stores.includes(store.name);
   const route = useRoute();
-  const health = store.outage ?? (isStale ? 'unknown' : figures?.health);
   const atLeast = store.outage === 'unavailable' && 'at least ';
   const reads = figures === undefined ? 0 : figures.hits + figures.misses;
   return (
