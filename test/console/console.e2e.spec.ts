@@ -578,6 +578,28 @@ describe('the console of a standalone server', () => {
     },
   );
 
+  scenario('warns of a limit below the usage, and then reports the full store', async () => {
+    await run('STORE CREATE tight');
+    await run('SELECT tight');
+    await redis.run('SET', 'large', 'x'.repeat(1_200_000));
+    await run('SELECT default');
+    await eventually(
+      'the usage is reported',
+      async () => expect(String(await run('STORE INFO tight'))).toContain(',items,1,'),
+      60_000,
+    );
+    await visit('stores?store=tight');
+    await button('Edit', card('Settings of tight')).click();
+    await submit('Save', { 'Memory limit per node': '1mb' });
+    await dialog().getByText('At its limit of 1 MiB, writes that need memory are refused.').waitFor();
+    await confirm('Save anyway');
+    await row('Stores', 'tight').getByText('full').waitFor();
+    await visit('overview');
+    await page.getByText('Full stores: tight.').waitFor();
+    await card('Nodes').getByText('degraded').waitFor();
+    await run('STORE DROP tight');
+  });
+
   scenario('draws the memory by prefix, opens a prefix, and deletes one after a preview', async () => {
     await redis.run('MSET', 'img:big:1', 'x'.repeat(1_100_000), 'img:a*:1', 'v', 'img:a*:2', 'v', 'img:ab:1', 'v');
     await goTo('Keys');

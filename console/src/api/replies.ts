@@ -73,6 +73,8 @@ export interface StoreStatistics {
   readonly replicas: number;
   readonly store: string;
   readonly health: string;
+  /** The storage nodes that the figures cover. */
+  readonly nodes: number;
   /** Without replicas. */
   readonly keys: number;
   readonly used_bytes: number;

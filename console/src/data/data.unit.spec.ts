@@ -25,7 +25,7 @@ import { hitRatioBetween, hotReadsBetween, trafficBetween } from './rates.js';
 import { replyText } from './reply-text.js';
 import { filterProblem } from './filter-problem.js';
 import { amountOf, DURATION, SIZE, TTL } from './quantities.js';
-import { removalWarnings } from './store-removals.js';
+import { refusalWarnings, removalWarnings } from './store-removals.js';
 import { timeArgument } from './times.js';
 
 describe('bytes as text', () => {
@@ -316,4 +316,21 @@ it('sums up a paste, and names its first failures and the first command that did
   ]);
   expect(lines.slice(41)).toEqual(['Further failures are not listed.', 'Not run from command 32 on: GET a']);
   expect(report.text.length).toBeLessThan(6000);
+});
+
+it('warns of the changes of a store that would stop its writes, and of no others', () => {
+  const usage = { keys: 5, nodes: 3, used_bytes: 3 * 950, limit_bytes: 3 * 1000 };
+  const [strict, cache] = ['noeviction', 'lru'].map((policy) => ({
+    policy,
+    eviction_scope: 'all',
+    memory_limit_bytes: 0,
+  }));
+  expect(refusalWarnings(strict, { memory_limit_bytes: 500 }, usage)).toEqual([
+    'The store uses about 950 B per node. At its limit of 500 B, writes that need memory are refused.',
+  ]);
+  for (const change of [{ policy: 'noeviction' }, { eviction_scope: 'volatile' }])
+    expect(refusalWarnings(cache, change, usage)).toHaveLength(1);
+  expect(refusalWarnings(strict, { memory_limit_bytes: 500 }, undefined)[0]).toMatch(/usage is unknown/);
+  for (const change of [{}, { memory_limit_bytes: 2000 }, { memory_limit_bytes: 500, policy: 'lru' }])
+    expect(refusalWarnings(strict, change, usage)).toEqual([]);
 });

@@ -1,5 +1,9 @@
-/** Describes the data that a change of a store's settings would remove. */
+/** Describes the data that a change of a store's settings would remove, and the writes that it would stop. */
+import type { StoreStatistics } from '../api/replies.js';
 import { formatBytes, formatMs } from './format.js';
+
+/** Nodes fill unevenly, so the fullest one can be at its limit when the mean is at this share of it. */
+const NEARLY_FULL_RATIO = 0.9;
 
 type Settings = Readonly<Record<string, unknown>>;
 
@@ -36,4 +40,26 @@ export function removalWarnings(before: Settings, changes: Settings): string[] {
       after.changes === 'off' &&
       'The change feed is discarded, with the changes that its readers have not seen.',
   ].filter((text) => text !== false);
+}
+
+/** `usage` is undefined if it could not be read. */
+export function refusalWarnings(
+  before: Settings,
+  changes: Settings,
+  usage: Pick<StoreStatistics, 'keys' | 'nodes' | 'used_bytes' | 'limit_bytes'> | undefined,
+): string[] {
+  const after = { ...before, ...changes };
+  const ownLimit = (settings: Settings): number => Number(settings.memory_limit_bytes) || Infinity;
+  // From 0 for a store that can evict any entry, to 2 for one that evicts none.
+  const strictness = ({ policy, eviction_scope: scope }: Settings): number =>
+    policy === 'noeviction' ? 2 : Number(policy === 'ttl-only' || scope === 'volatile');
+  const isLowered = ownLimit(after) < ownLimit(before);
+  if (strictness(after) === 0 || !(isLowered || strictness(after) > strictness(before))) return [];
+  const effect = `writes that need memory are refused${strictness(after) === 1 ? ' once no entry with a TTL is left' : ''}.`;
+  if (usage === undefined) return [`The store’s usage is unknown. If it exceeds the limit, ${effect}`];
+  const usedBytes = usage.used_bytes / usage.nodes;
+  const limitBytes = 'memory_limit_bytes' in changes ? ownLimit(after) : usage.limit_bytes / usage.nodes || Infinity;
+  return usage.keys > 0 && usedBytes >= NEARLY_FULL_RATIO * limitBytes
+    ? [`The store uses about ${formatBytes(usedBytes)} per node. At its limit of ${formatBytes(limitBytes)}, ${effect}`]
+    : [];
 }

@@ -1,9 +1,10 @@
 /** Edits the settings of a store. The gateway validates them. */
 import { type ReactNode, useState } from 'react';
 import { get, send, storePath } from '../../api/client.js';
-import type { Store } from '../../api/replies.js';
+import type { Store, StoreStatistics } from '../../api/replies.js';
+import { useMay } from '../../api/session.js';
 import { DURATION, type Quantity, SIZE } from '../../data/quantities.js';
-import { removalWarnings } from '../../data/store-removals.js';
+import { refusalWarnings, removalWarnings } from '../../data/store-removals.js';
 import { Notices } from '../../parts/feedback.js';
 import { Dialog, fieldText } from '../../parts/form.js';
 import { Options } from '../../parts/options.js';
@@ -44,21 +45,33 @@ export function EditStore({ store: opened, onChange, onClose }: EditStoreProps):
   /** The settings that the user has seen. */
   const [store, setStore] = useState(opened);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
+  const mayReadUsage = useMay('GET stores/{store}/stats');
   const save = async (fields: FormData): Promise<'keep-open' | undefined> => {
     const json = editedSettings(store, fields);
     const current = (await get<{ stores: Store[] }>('stores')).stores.find(({ name }) => name === store.name) ?? store;
     const changed = EDITABLE.filter(({ field }) => settingOf(current, field) !== settingOf(store, field));
     if (changed.length > 0) {
       setStore(current);
+      setWarnings([]);
       const texts = changed.map(({ field }) => `${labelOf(field)} is now ${settingText(field, current[field])}`);
       throw new Error(
         `Another client has changed the store, so nothing was saved. ${texts.join('. ')}. Check the fields and save again.`,
       );
     }
-    const removals = removalWarnings(store, json);
-    if (removals.length > 0 && removals.join() !== warnings.join()) {
-      setWarnings(removals);
-      return 'keep-open';
+    // Any edit clears the warnings, so those that are shown are about these settings.
+    if (warnings.length === 0) {
+      const usage = mayReadUsage
+        ? await get<StoreStatistics>(`${storePath(store.name)}/stats`).catch(() => undefined)
+        : undefined;
+      const removals = removalWarnings(store, json);
+      const found = [...removals, ...refusalWarnings(store, json, usage)];
+      if (found.length > 0) {
+        setWarnings([
+          ...found,
+          `Nothing is saved yet.${removals.length > 0 ? ' What is removed cannot be brought back.' : ''}`,
+        ]);
+        return 'keep-open';
+      }
     }
     if (Object.keys(json).length > 0) await send('PATCH', storePath(store.name), { json });
     onChange();
@@ -82,7 +95,7 @@ export function EditStore({ store: opened, onChange, onClose }: EditStoreProps):
       </div>
       {isWarned && (
         <div role="alert" className="stack">
-          <Notices texts={[...warnings, 'Nothing is saved yet. What is removed cannot be brought back.']} />
+          <Notices texts={warnings} />
         </div>
       )}
     </Dialog>
