@@ -4,6 +4,7 @@ import { CHANGES_ROUTE } from './api/changes.js';
 import { get, hasAuthorization, setAuthorization, watchUnauthorized } from './api/client.js';
 import { MEMORY_ROUTE } from './api/prefixes.js';
 import { COMMAND_ROUTE, type Session, SessionContext } from './api/session.js';
+import { unattendedChanges } from './api/unattended.js';
 import { useResource } from './api/use-resource.js';
 import { useShared } from './data/shared-state.js';
 import { ChangesPage } from './pages/changes/changes-page.js';
@@ -18,7 +19,7 @@ import { MemoryPage } from './pages/memory/memory-page.js';
 import { OverviewPage } from './pages/overview/overview-page.js';
 import { SearchPage } from './pages/search-page.js';
 import { StoresPage } from './pages/stores/stores-page.js';
-import { Empty, Loaded } from './parts/feedback.js';
+import { Empty, Loaded, UnattendedChanges } from './parts/feedback.js';
 import { PageBoundary } from './parts/page-boundary.js';
 import { ThemeSelect } from './parts/theme-select.js';
 import { pageLink, routeOf, useRoute } from './route.js';
@@ -64,6 +65,7 @@ export function App(): ReactNode {
     setAuthorization(undefined);
     dropLines();
     forgetCommands();
+    unattendedChanges.set([]);
     setState((old) => (old === 'admitted' ? next : old));
   };
   useEffect(() => watchUnauthorized(() => leave(hasAuthorization() ? 'expired' : 'logged-out')), []);
@@ -115,6 +117,7 @@ function Pages({ onLeave }: { readonly onLeave: () => void }): ReactNode {
           <PageBoundary key={current.path}>
             <h1 className="unseen">{current.title}</h1>
             {current.Page !== CommandsPage && <CommandsNotice />}
+            <UnattendedChanges />
             <current.Page />
           </PageBoundary>
         )}

@@ -621,6 +621,37 @@ describe('the console of a standalone server', () => {
     expect(await run('UNLINK-MATCH img:*')).toBe(2);
   });
 
+  scenario('follows a deletion whose dialog was cancelled, and shows its figures or its failure', async () => {
+    const cancelDeletion = async (prefix: string, meanwhile: () => Promise<unknown>) => {
+      await button('Delete keys', row('Memory by prefix', prefix)).click();
+      await dialog().getByText('Preview: 1 key').waitFor();
+      await holding(
+        /\/unlink/,
+        () => submit('Delete'),
+        async () => {
+          await confirm('Cancel');
+          await page.getByText('The request of “Delete these keys?” is still running.').waitFor();
+          await row('Memory by prefix', prefix).waitFor();
+          await meanwhile();
+        },
+      );
+      await page.getByText('is still running').waitFor({ state: 'detached' });
+    };
+    await run('MSET img:old:1 v img:new:1 v');
+    await button('Refresh').click();
+    await cancelDeletion('img:old:', async () => undefined);
+    await page.getByText('Deleted 1 key.').waitFor();
+    await card('Memory by prefix').getByText('in 1 key.').waitFor();
+    await cancelDeletion('img:new:', () => run('ACL SETUSER default -unlink-match'));
+    await run('ACL SETUSER default +@all');
+    await page
+      .getByRole('alert')
+      .getByText(/has failed.*no permissions/)
+      .waitFor();
+    await button('Dismiss').click();
+    expect(await run('UNLINK-MATCH img:*')).toBe(1);
+  });
+
   scenario('runs commands, with completion, hints and history', async () => {
     await goTo('Command line');
     await commandInput().pressSequentially('hget');

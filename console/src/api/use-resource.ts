@@ -1,7 +1,9 @@
 /** Loads data for a component, and optionally polls it. */
 import { use, useEffect, useEffectEvent, useState } from 'react';
+import { useShared } from '../data/shared-state.js';
 import { ApiError, get, type RequestOptions } from './client.js';
 import { SessionContext } from './session.js';
+import { endedChanges } from './unattended.js';
 
 export const POLL_MS = 2000;
 /** Polled data is reported as out of date once its request has taken this long. The request continues. */
@@ -39,6 +41,7 @@ export function useResource<T>(
   const isAllowed = route === undefined || routes.includes(route);
   const [state, setState] = useState<{ id: string; data?: T; error?: Error }>({ id });
   const [reloads, setReloads] = useState(0);
+  const ended = useShared(endedChanges);
   const loadLatest = useEffectEvent(load);
   useEffect(() => {
     if (!isAllowed) return undefined;
@@ -68,7 +71,7 @@ export function useResource<T>(
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [id, pollMs, revision, reloads, isAllowed]);
+  }, [id, pollMs, revision, reloads, ended, isAllowed]);
   return { ...(state.id === id && state), isAllowed, reload: () => setReloads((count) => count + 1) };
 }
 

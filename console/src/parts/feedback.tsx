@@ -1,6 +1,8 @@
 /** Loading, error and empty states, and status badges. */
 import type { ReactNode } from 'react';
+import { dismissChange, unattendedChanges } from '../api/unattended.js';
 import type { Resource } from '../api/use-resource.js';
+import { useShared } from '../data/shared-state.js';
 
 const TONES: Readonly<Record<string, string>> = {
   ok: 'good',
@@ -34,6 +36,20 @@ export function Failure({ error, children }: { readonly error?: Error; readonly 
         {error.message} {children}
       </p>
     )
+  );
+}
+
+export function UnattendedChanges(): ReactNode {
+  return useShared(unattendedChanges).map(({ id, title, error }) =>
+    error ? (
+      <Failure key={id} error={new Error(`The request of “${title}” has failed. ${error.message}`)}>
+        <button onClick={() => dismissChange(id)}>Dismiss</button>
+      </Failure>
+    ) : (
+      <p key={id} role="status" className="notice">
+        The request of “{title}” is still running. This page may be out of date until it ends.
+      </p>
+    ),
   );
 }
 

@@ -1,6 +1,7 @@
 /** Forms that send a request, and the dialog that every change goes through. */
 import { type ReactNode, type SubmitEvent, useEffect, useId, useRef, useState } from 'react';
 import type { Database } from '../api/keys.js';
+import { followChange } from '../api/unattended.js';
 import { Failure, Notices } from './feedback.js';
 
 /** A dialog says that its request is overdue after this time. */
@@ -88,12 +89,17 @@ export function DialogButton({
 export function Dialog(props: DialogProps): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const titleId = useId();
+  const pending = useRef<{ readonly title: string; readonly reply: Promise<unknown> }>(undefined);
   const { isBusy, error, onSubmit } = useSubmission(async (fields) => {
-    if ((await props.action(fields)) !== 'keep-open') return dialog.current?.close();
+    const reply = props.action(fields);
+    pending.current = { title: props.title, reply };
+    const outcome = await reply.finally(() => (pending.current = undefined));
+    if (outcome !== 'keep-open') return dialog.current?.close();
     // The next submission confirms a warning or a preview, so a repeated Enter or a double click must not make it.
     dialog.current?.focus({ preventScroll: true });
   });
   useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => () => void (pending.current && followChange(pending.current.title, pending.current.reply)), []);
   // The outcome of a submission appears above the buttons, which are out of sight in a tall dialog.
   useEffect(() => (isBusy ? () => dialog.current?.scrollTo(0, dialog.current.scrollHeight) : undefined), [isBusy]);
   return (

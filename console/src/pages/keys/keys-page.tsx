@@ -2,7 +2,9 @@
 import { type ReactNode, useState } from 'react';
 import type { Database } from '../../api/keys.js';
 import { useMay } from '../../api/session.js';
+import { endedChanges } from '../../api/unattended.js';
 import { type Bytes, parsedBase64 } from '../../data/bytes.js';
+import { useShared } from '../../data/shared-state.js';
 import { Allowed } from '../../parts/allowed.js';
 import { BytesField, fieldBytes } from '../../parts/bytes-text.js';
 import { Empty } from '../../parts/feedback.js';
@@ -24,6 +26,7 @@ export function KeysPage(): ReactNode {
   const [listRevision, setListRevision] = useState(0);
   const [detailsRevision, setDetailsRevision] = useState(0);
   const [keyRevision, setKeyRevision] = useState(0);
+  const ended = useShared(endedChanges);
   const reloadList = (): void => setListRevision((revision) => revision + 1);
   const reloadDetails = (): void => setDetailsRevision((revision) => revision + 1);
   const reloadAll = (): void => {
@@ -61,8 +64,8 @@ export function KeysPage(): ReactNode {
         {mayScan && (
           <KeySearch
             key={keysLink(place)}
-            rows={{ place, route, selected: encodedKey, revision: detailsRevision }}
-            revision={listRevision}
+            rows={{ place, route, selected: encodedKey, revision: detailsRevision + ended }}
+            revision={listRevision + ended}
           />
         )}
         {key === undefined ? (

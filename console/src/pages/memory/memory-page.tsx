@@ -2,9 +2,11 @@
 import { Fragment, type ReactNode, useState } from 'react';
 import { type PrefixAddress, readMemory } from '../../api/prefixes.js';
 import type { MemoryReport } from '../../api/replies.js';
+import { endedChanges } from '../../api/unattended.js';
 import { useResource } from '../../api/use-resource.js';
 import { decoded, fromLatin1, latin1Of, parsedBase64 } from '../../data/bytes.js';
 import { counted, formatBytes, formatCount, formatPercent } from '../../data/format.js';
+import { useShared } from '../../data/shared-state.js';
 import { BytesText } from '../../parts/bytes-text.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
 import { Card, Table } from '../../parts/layout.js';
@@ -28,13 +30,20 @@ export function MemoryPage(): ReactNode {
 }
 
 function Report({ address }: { readonly address: PrefixAddress }): ReactNode {
-  // A report reads the whole store, so it is not polled.
-  const report = useResource('memory', () => readMemory(address, SHOWN_PREFIXES));
+  const [deletions, setDeletions] = useState(0);
+  // A report reads the whole store, so it is not polled. It can take long, so a deletion discards the old one.
+  const report = useResource(`memory ${deletions} ${useShared(endedChanges)}`, () =>
+    readMemory(address, SHOWN_PREFIXES),
+  );
   const [deletion, setDeletion] = useState<Deletion>();
   const [deleted, setDeleted] = useState<number>();
   const close = (): void => {
     setDeletion(undefined);
-    report.reload();
+    setDeletions(deletions + 1);
+  };
+  const open = (chosen: Deletion): void => {
+    setDeleted(undefined);
+    setDeletion(chosen);
   };
   return (
     <>
@@ -48,7 +57,7 @@ function Report({ address }: { readonly address: PrefixAddress }): ReactNode {
           {(data) => (
             <>
               {data.keys > 0 && <Summary report={data} />}
-              <PrefixTable address={address} report={data} onDelete={setDeletion} />
+              <PrefixTable address={address} report={data} onDelete={open} />
             </>
           )}
         </Loaded>
