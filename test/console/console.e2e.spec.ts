@@ -511,6 +511,17 @@ describe('the console of a standalone server', () => {
     await page.reload();
     await row('Search indexes', 'pots:1').waitFor();
     expect(await page.getByLabel('Query').inputValue()).toBe('blue');
+    await run('HSET cups:2 name green');
+    await page.getByLabel('Query').fill('green');
+    await page.getByLabel('Index', { exact: true }).selectOption('cups');
+    await row('Search indexes', 'cups:2').waitFor();
+    await showKey('list');
+    await page.getByLabel('Text in an element').fill('item-7');
+    await button('Tail first').click();
+    await page.getByText('Searched 60 elements.').waitFor();
+    await page.getByLabel('Pattern').fill('cups:*');
+    await button('Tree').click();
+    await page.getByText('2 keys in all').waitFor();
     for (const name of ['cups', 'pots']) await run(`FT.DROPINDEX ${name} DD`);
   });
 

@@ -59,11 +59,18 @@ function QueryForm({ store, indexes }: { readonly store: string; readonly indexe
   const found = useResource(JSON.stringify([index, query]), async () =>
     query === null ? null : post<Found>(`${storePath(store)}/search`, { index, query, limit: SHOWN_RESULTS }),
   );
-  const search = withFields((fields) => setParameters({ index, query: fieldText(fields, 'query') }) || found.reload());
+  // Another index gets the query that the field shows, which need not be the last one that was run.
+  const search = (fields: FormData): unknown =>
+    setParameters({ index: fieldText(fields, 'index'), query: fieldText(fields, 'query') }) || found.reload();
   return (
     <>
-      <form className="row" onSubmit={search}>
-        <select aria-label="Index" value={index} onChange={(event) => setParameters({ index: event.target.value })}>
+      <form className="row" onSubmit={withFields(search)}>
+        <select
+          name="index"
+          aria-label="Index"
+          value={index}
+          onChange={({ target }) => search(new FormData(target.form!))}
+        >
           <Options values={indexes} selected={index} />
         </select>
         <AddressInput name="query" aria-label="Query" value={query ?? '*'} size={60} required />

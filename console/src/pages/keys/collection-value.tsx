@@ -1,5 +1,5 @@
 /** Shows a hash, list, set, sorted set or stream one page at a time, and edits its elements. */
-import { type ReactNode, useState } from 'react';
+import { type ReactNode, useRef, useState } from 'react';
 import { explain } from '../../api/client.js';
 import { changedMeanwhile, type CollectionEdit, editCollection, KEY_GONE, type KeyAddress } from '../../api/keys.js';
 import type { CollectionType } from '../../api/replies.js';
@@ -114,8 +114,13 @@ interface ViewControlsProps extends Pick<Selection, 'search' | 'isReversed'> {
 }
 
 function ViewControls({ kind: { orders }, search, isReversed }: ViewControlsProps): ReactNode {
+  const form = useRef<HTMLFormElement>(null);
   return (
-    <form className="row" onSubmit={withFields((fields) => setParameters({ find: fieldText(fields, 'text') }))}>
+    <form
+      ref={form}
+      className="row"
+      onSubmit={withFields((fields) => setParameters({ find: fieldText(fields, 'text') }))}
+    >
       <AddressInput name="text" aria-label="Text in an element" placeholder="Text in an element" value={search} />
       <button>Find</button>
       {orders && (
@@ -123,7 +128,12 @@ function ViewControls({ kind: { orders }, search, isReversed }: ViewControlsProp
           label="Order"
           options={orders}
           value={orders[Number(isReversed)]}
-          onChange={(order) => setParameters({ order: order === orders[1] ? 'reversed' : 'forward' })}
+          onChange={(order) =>
+            setParameters({
+              find: fieldText(new FormData(form.current!), 'text'),
+              order: order === orders[1] ? 'reversed' : 'forward',
+            })
+          }
         />
       )}
     </form>

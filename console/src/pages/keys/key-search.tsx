@@ -1,5 +1,5 @@
 /** Searches keys by pattern and type, and shows them as a list or as a tree. The search is part of the page's address. */
-import { type ReactNode, useState } from 'react';
+import { type ReactNode, useRef, useState } from 'react';
 import { base64UrlOf, type Bytes, parsedBase64, prefixPattern } from '../../data/bytes.js';
 import { AddressInput } from '../../parts/address-input.js';
 import { BytesText } from '../../parts/bytes-text.js';
@@ -38,16 +38,14 @@ export function KeySearch({ rows, revision }: KeySearchProps): ReactNode {
       view: undefined,
       ...(match === undefined ? { match: prefixPattern(prefix) } : { folder: base64UrlOf(prefix) }),
     });
+  const form = useRef<HTMLFormElement>(null);
+  const show = (chosen: string): void =>
+    void setParameters({ view: chosen, match: fieldText(new FormData(form.current!), 'match') });
   const results = { rows, filter, revision };
   const id = JSON.stringify([match, type, folder, repeats]);
   return (
-    <Card
-      title="Keys"
-      aside={
-        <Choice label="View" options={VIEWS} value={view} onChange={(chosen) => setParameters({ view: chosen })} />
-      }
-    >
-      <form role="search" className="row search" onSubmit={withFields(search)}>
+    <Card title="Keys" aside={<Choice label="View" options={VIEWS} value={view} onChange={show} />}>
+      <form ref={form} role="search" className="row search" onSubmit={withFields(search)}>
         <AddressInput name="match" aria-label="Pattern" placeholder="user:*" value={match ?? ''} />
         <select
           aria-label="Type"
