@@ -525,6 +525,23 @@ describe('the console of a standalone server', () => {
     for (const name of ['cups', 'pots']) await run(`FT.DROPINDEX ${name} DD`);
   });
 
+  scenario('undoes a deletion, and keeps what its user wrote before', async () => {
+    await run('MSET oops:1 a oops:2 b');
+    await visit('changes?match=oops:*&user=default');
+    await button('Undo').click();
+    await dialog().getByText('Keys that were created in this period are deleted.').waitFor();
+    await confirm('Cancel');
+    await run('DEL oops:1');
+    await search('Command', 'del');
+    await button('Undo from this change on', row('Changes', 'deleted')).click();
+    await dialog().getByText('This covers all commands').waitFor();
+    await dialog().getByText('1 set, 0 deleted').waitFor();
+    await screenshot(page, 'undo-from');
+    await confirm('Undo');
+    expect(await run('MGET oops:1 oops:2')).toEqual(['a', 'b']);
+    await run('DEL oops:1 oops:2');
+  });
+
   scenario('says why a filter of changes is invalid, and includes the whole day of Until', async () => {
     await run('SET today 1');
     for (const [filter, reason] of [
@@ -859,7 +876,7 @@ describe('the console of a standalone server', () => {
       }
       await page.evaluate(`location.hash = '#/changes?match=user:1'`);
       await row('Changes', 'user:1').first().waitFor();
-      expect(await button('Undo').count()).toBe(0);
+      expect(await page.getByRole('button', { name: /^Undo/ }).count()).toBe(0);
       await page.getByLabel('User').fill('default');
       await button('Search').click();
       await page.getByRole('alert').getByText('no permissions').waitFor();

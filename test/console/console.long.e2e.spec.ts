@@ -354,6 +354,7 @@ describe('the console of a cluster', () => {
       'intern',
       expect.stringMatching(/^127\.0\.0\.1:\d+$/),
       '<b>job</b>',
+      'Undo from this change on',
     ]);
     await screenshot(page, 'changes');
     await deletion.getByRole('link', { name: 'intern' }).click();

@@ -97,10 +97,13 @@ interface ChangesCardProps {
 function ChangesCard({ selection, onUndo }: ChangesCardProps): ReactNode {
   const list = useChanges(selection);
   const mayUndo = useMay(UNDO_ROUTE);
-  const [isUndoing, setUndoing] = useState(false);
+  const [undoing, setUndoing] = useState<ChangeFilter>();
   const { command, ...undoable } = selection.filter;
+  const undoFrom = mayUndo
+    ? (atMs: number): void => setUndoing({ ...selection.filter, from: String(atMs) })
+    : undefined;
   const undoButton = mayUndo && list.data !== undefined && list.data.changes.length > 0 && (
-    <button aria-haspopup="dialog" disabled={command !== undefined} onClick={() => setUndoing(true)}>
+    <button aria-haspopup="dialog" disabled={command !== undefined} onClick={() => setUndoing(selection.filter)}>
       Undo
     </button>
   );
@@ -127,12 +130,19 @@ function ChangesCard({ selection, onUndo }: ChangesCardProps): ReactNode {
               <>
                 {data.loss && <Loss {...data.loss} />}
                 <Progress data={data} list={list} />
-                <ChangeTable selection={selection} data={data} />
+                <ChangeTable selection={selection} data={data} onUndoFrom={undoFrom} />
               </>
             )}
           </Loaded>
         )}
-        {isUndoing && <UndoDialog selection={selection} onUndo={onUndo} onClose={() => setUndoing(false)} />}
+        {undoing && (
+          <UndoDialog
+            selection={{ ...selection, filter: undoing }}
+            isFromChange={undoing.from !== selection.filter.from}
+            onUndo={onUndo}
+            onClose={() => setUndoing(undefined)}
+          />
+        )}
       </Card>
     </>
   );
@@ -176,7 +186,14 @@ function Progress({ data, list }: { readonly data: ChangeList; readonly list: Ch
   );
 }
 
-function ChangeTable({ selection, data }: { readonly selection: Selection; readonly data: ChangeList }): ReactNode {
+interface ChangeTableProps {
+  readonly selection: Selection;
+  readonly data: ChangeList;
+  /** Undefined if the user may not undo. */
+  readonly onUndoFrom: ((atMs: number) => void) | undefined;
+}
+
+function ChangeTable({ selection, data, onUndoFrom }: ChangeTableProps): ReactNode {
   const { changes, cursor, loss } = data;
   const none = useNoneFound(loss === undefined ? 'changes' : 'later changes');
   const showsAuthors = hasAuthors(changes);
@@ -186,31 +203,37 @@ function ChangeTable({ selection, data }: { readonly selection: Selection; reado
         <p className="muted">The authors are unknown, or your user lacks the right to CLIENT LIST.</p>
       )}
       <Table
-        columns={['Time', 'Key', 'Cause', ...(showsAuthors ? AUTHOR_COLUMNS : [])]}
+        columns={['Time', 'Key', 'Cause', ...(showsAuthors ? AUTHOR_COLUMNS : []), ...(onUndoFrom ? [''] : [])]}
         empty={cursor === null ? none : 'No changes found so far.'}
       >
         {changes.map((change) => (
-          <ChangeRow key={change.id} selection={selection} change={change} showsAuthor={showsAuthors} />
+          <ChangeRow
+            key={change.id}
+            selection={selection}
+            change={change}
+            showsAuthor={showsAuthors}
+            onUndoFrom={onUndoFrom}
+          />
         ))}
       </Table>
     </>
   );
 }
 
-interface ChangeRowProps {
-  readonly selection: Selection;
+interface ChangeRowProps extends Omit<ChangeTableProps, 'data'> {
   readonly change: ListedChange;
   readonly showsAuthor: boolean;
 }
 
-function ChangeRow({ selection, change, showsAuthor }: ChangeRowProps): ReactNode {
+function ChangeRow({ selection, change, showsAuthor, onUndoFrom }: ChangeRowProps): ReactNode {
+  const atMs = change.at_ms;
   const key = change.key === null ? undefined : decoded(change.key, change.key_encoding ?? 'utf8');
   const { from, until } = selection.filter;
   // A link shows everything that the author changed in the period, so it drops the other filters.
   const linkTo = (author: ChangeFilter): string => changesLink(selection, { from, until, ...author });
   return (
     <tr>
-      <td className="nowrap">{change.at_ms === null ? 'Before the history' : formatExactTime(change.at_ms)}</td>
+      <td className="nowrap">{atMs === null ? 'Before the history' : formatExactTime(atMs)}</td>
       <td className="wide">
         {key === undefined ? (
           <span className="muted">All keys</span>
@@ -222,6 +245,15 @@ function ChangeRow({ selection, change, showsAuthor }: ChangeRowProps): ReactNod
       </td>
       <td>{change.cause}</td>
       {showsAuthor && <AuthorCells version={change} linkTo={linkTo} />}
+      {onUndoFrom && (
+        <td className="actions">
+          {atMs !== null && (
+            <button aria-haspopup="dialog" onClick={() => onUndoFrom(atMs)}>
+              Undo from this change on
+            </button>
+          )}
+        </td>
+      )}
     </tr>
   );
 }

@@ -6,10 +6,13 @@ import { useResource } from '../../api/use-resource.js';
 import { utf8 } from '../../data/bytes.js';
 import { counted, formatCount, formatExactTime } from '../../data/format.js';
 import { BytesText } from '../../parts/bytes-text.js';
-import { Loaded } from '../../parts/feedback.js';
+import { Loaded, Notices } from '../../parts/feedback.js';
 import { Dialog } from '../../parts/form.js';
 import { previewUndo, type UndoPreview } from './preview-undo.js';
 import { UndoDetails } from './undo-details.js';
+
+const KEEP_EARLIER =
+  'Keys that were created in this period are deleted. To keep them, cancel and choose “Undo from this change on” at the first mistake.';
 
 export const undoSummary = ({ set, deleted, left, skipped, conflicts }: Undone): string =>
   `${formatCount(set)} set, ${formatCount(deleted)} deleted, ${formatCount(left)} unchanged, ` +
@@ -17,11 +20,13 @@ export const undoSummary = ({ set, deleted, left, skipped, conflicts }: Undone):
 
 interface UndoDialogProps {
   readonly selection: Selection;
+  /** Whether the period begins at a change that the user has chosen. */
+  readonly isFromChange: boolean;
   readonly onUndo: (outcome: Undone) => void;
   readonly onClose: () => void;
 }
 
-export function UndoDialog({ selection, onUndo, onClose }: UndoDialogProps): ReactNode {
+export function UndoDialog({ selection, isFromChange, onUndo, onClose }: UndoDialogProps): ReactNode {
   const { filter } = selection;
   const [isForced, setForced] = useState(false);
   const preview = useResource(`preview ${isForced}`, (isWanted) => previewUndo(selection, isForced, isWanted));
@@ -34,7 +39,7 @@ export function UndoDialog({ selection, onUndo, onClose }: UndoDialogProps): Rea
   };
   return (
     <Dialog
-      title="Undo these changes?"
+      title={isFromChange ? 'Undo from this change on?' : 'Undo these changes?'}
       place={selection}
       confirm="Undo"
       isDestructive
@@ -44,6 +49,10 @@ export function UndoDialog({ selection, onUndo, onClose }: UndoDialogProps): Rea
     >
       <p>Each key gets the state that it had before the first of these changes.</p>
       <Scope filter={filter} />
+      {filter.command !== undefined && (
+        <Notices texts={['This covers all commands, also those that the list does not show.']} />
+      )}
+      {!isFromChange && data !== undefined && data.deleted > 0 && <Notices texts={[KEEP_EARLIER]} />}
       {offersForce && (
         <label className="check">
           <input type="checkbox" checked={isForced} onChange={(event) => setForced(event.target.checked)} /> Force: also
