@@ -497,6 +497,20 @@ describe('the console of a standalone server', () => {
     },
   );
 
+  scenario('distinguishes long keys that differ at the end or in the middle', async () => {
+    const nameOf = (middle: string, end: string) => `long:${'x'.repeat(200)}${middle}${'x'.repeat(93)}${end}`;
+    await redis.run('MSET', nameOf('a', '1'), 'v', nameOf('a', '2'), 'v', nameOf('b', '2'), 'v');
+    await visit('keys?match=long:*');
+    await page.getByText('3 keys on this page').waitFor();
+    const links = card('Keys').getByRole('link');
+    expect(new Set(await links.allTextContents()).size).toBe(3);
+    await links.filter({ hasText: 'x1 (300 B' }).click();
+    await button('More').click();
+    await card('Selected key').getByText(nameOf('a', '1')).waitFor();
+    await screenshot(page, 'long-keys');
+    await run('UNLINK-MATCH long:*');
+  });
+
   scenario('keeps a query across a reload, and shows the results of the chosen index', async () => {
     for (const name of ['cups', 'pots']) {
       await run(`FT.CREATE ${name} PREFIX 1 ${name}: SCHEMA name TEXT`);

@@ -146,3 +146,17 @@ function escapedBytes(bytes: Bytes): string {
 function jsonEscapes(text: string): string {
   return text.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
+
+/** Returns the last bytes, without the rest of a UTF-8 character that begins before them. */
+export function tailOf(bytes: Bytes, maxBytes: number): Bytes {
+  const tail = bytes.subarray(-maxBytes);
+  const start = tail.subarray(0, 4).findIndex((byte) => (byte & 0xc0) !== 0x80);
+  return tail.subarray(Math.max(0, start));
+}
+
+/** The FNV-1a hash in hexadecimal. It distinguishes names that differ only in a part that is not shown. */
+export function checksumOf(bytes: Bytes): string {
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < bytes.length; i++) hash = Math.imul(hash ^ bytes[i], 0x01000193);
+  return (hash >>> 0).toString(16).padStart(8, '0');
+}

@@ -11,6 +11,7 @@ import {
   shown,
   shownJson,
   shownName,
+  tailOf,
   textOf,
   utf8,
 } from './bytes.js';
@@ -333,4 +334,9 @@ it('warns of the changes of a store that would stop its writes, and of no others
   expect(refusalWarnings(strict, { memory_limit_bytes: 500 }, undefined)[0]).toMatch(/usage is unknown/);
   for (const change of [{}, { memory_limit_bytes: 2000 }, { memory_limit_bytes: 500, policy: 'lru' }])
     expect(refusalWarnings(strict, change, usage)).toEqual([]);
+});
+
+it('takes the end of a name from the start of a character', () => {
+  expect([4, 5, 6].map((count) => textOf(tailOf(utf8('aaa€€1'), count)))).toEqual(['€1', '€1', '€1']);
+  expect(tailOf(new Uint8Array(9).fill(0x80), 6)).toHaveLength(6);
 });

@@ -1,6 +1,6 @@
 /** Shows and edits keys and values. They only ever become text nodes and field values, never markup. */
 import { type KeyboardEvent, type ReactNode, useMemo, useState } from 'react';
-import { type Bytes, bytesOf, shown, shownName } from '../data/bytes.js';
+import { type Bytes, bytesOf, checksumOf, shown, shownName, tailOf } from '../data/bytes.js';
 import { formatBytes } from '../data/format.js';
 import { formattedJson } from '../data/json.js';
 import { fieldText } from './form.js';
@@ -10,6 +10,7 @@ export const MAX_EDITED_BYTES = 256 * 1024;
 /** How much of a larger value is shown. */
 export const PREVIEW_BYTES = 16 * 1024;
 const MAX_INLINE_BYTES = 256;
+const NAME_TAIL_BYTES = 64;
 
 interface BytesTextProps {
   readonly bytes: Bytes;
@@ -21,12 +22,22 @@ interface BytesTextProps {
 export function BytesText({ bytes, maxBytes = MAX_INLINE_BYTES, isValue }: BytesTextProps): ReactNode {
   if (bytes.length === 0) return <span className="muted">(empty)</span>;
   const isCut = bytes.length > maxBytes;
-  const { text, isEscaped } = (isValue ? shown : shownName)(bytes.subarray(0, maxBytes), isCut);
+  // Long names often differ only at their end.
+  const tail = isCut && !isValue ? shownName(tailOf(bytes, NAME_TAIL_BYTES)) : undefined;
+  const head = (isValue ? shown : shownName)(bytes.subarray(0, maxBytes - (tail ? NAME_TAIL_BYTES : 0)), isCut);
   return (
     <>
-      <code dir="ltr">{text}</code>
-      {isCut && <span className="muted">… ({formatBytes(bytes.length)})</span>}
-      {isEscaped && <span className="badge plain">escaped</span>}
+      <code dir="ltr">{head.text}</code>
+      {isCut && <span className="muted">…</span>}
+      {tail && <code dir="ltr">{tail.text}</code>}
+      {isCut && (
+        <span className="muted">
+          {' '}
+          ({formatBytes(bytes.length)}
+          {tail && `, checksum ${checksumOf(bytes)}`})
+        </span>
+      )}
+      {(head.isEscaped || tail?.isEscaped) && <span className="badge plain">escaped</span>}
     </>
   );
 }

@@ -7,7 +7,7 @@ import { useResource } from '../../api/use-resource.js';
 import { counted, formatBytes } from '../../data/format.js';
 import { TTL } from '../../data/quantities.js';
 import { Allowed } from '../../parts/allowed.js';
-import { BytesText } from '../../parts/bytes-text.js';
+import { BytesText, ExpandableBytes } from '../../parts/bytes-text.js';
 import { Countdown, expiryOf } from '../../parts/countdown.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
 import { Dialog, DialogButton, DialogOpener, fieldText } from '../../parts/form.js';
@@ -72,7 +72,7 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
         <section className="card" aria-label="Selected key">
           <header>
             <h2>
-              <BytesText bytes={address.key} />
+              <ExpandableBytes bytes={address.key} />
             </h2>
             <div className="row">
               <button onClick={reload}>Refresh</button>
