@@ -864,6 +864,7 @@ describe('the console of a standalone server', () => {
     const traceId = request.headers().traceparent.split('-')[1];
     await hot.locator(`a[href="http://traces.example/trace/${traceId}"]`).waitFor();
     await hot.getByText(/^≈ \d+$/).waitFor();
+    await card('Hot keys').getByText('Over the last one to two minutes.').waitFor();
     expect(await page.locator('main img').count()).toBe(0);
     await screenshot(page, 'diagnostics');
   });

@@ -27,12 +27,16 @@ export function DiagnosticsPage(): ReactNode {
       {hotKeys.isAllowed && (
         <Card
           title="Hot keys"
-          aside={<span className="muted">Under load, the figures are estimated from samples.</span>}
+          aside={
+            <span className="muted">
+              Over the last one to two minutes. Under load, the figures are estimated from samples.
+            </span>
+          }
         >
           <Loaded resource={hotKeys}>
             {({ keys }) => (
               <Table
-                columns={['Key', 'Store', 'Node', 'Requests', 'Rate', 'Trace']}
+                columns={['Key', 'Store', 'Node', 'Requests', 'Mean rate', 'Trace']}
                 empty="No key was requested in the last minute."
               >
                 {keys.map((hot) => (
@@ -112,7 +116,9 @@ function HotKeyRow({ hot, slowLog }: { readonly hot: HotKey; readonly slowLog: S
       <td className="nowrap">{hot.database === 0 ? hot.store : `${hot.store} (${hot.database})`}</td>
       <td className="nowrap">{hot.node}</td>
       <td className="nowrap">≈ {formatCompact(hot.requests)}</td>
-      <td className="nowrap">≈ {formatCompact(hot.requests_per_second)}/s</td>
+      <td className="nowrap">
+        {hot.requests_per_second === 0 ? '< 1' : `≈ ${formatCompact(hot.requests_per_second)}`}/s
+      </td>
       <td className="nowrap">
         <form className="inline" onSubmit={onSubmit}>
           {url !== null && <button aria-disabled={isBusy}>Trace a read</button>}{' '}
