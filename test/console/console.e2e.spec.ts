@@ -793,6 +793,11 @@ describe('the console of a standalone server', () => {
     await logIn('default', PASSWORD);
   });
 
+  scenario('says that the count of an audited command is the number of its runs', async () => {
+    await visit('events?type=audit');
+    await row('Latest events', 'made:*').getByText('times run 1').waitFor();
+  });
+
   scenario('keeps its own reads out of the slow log', async () => {
     await visit('stores');
     await run('CONFIG SET slowlog-log-slower-than 0');

@@ -49,7 +49,10 @@ export function EventsPage(): ReactNode {
                     .filter(([, value]) => value !== '')
                     .map(([field, value]) => (
                       <span key={field} className="pair">
-                        <span className="muted">{field}</span> {value}{' '}
+                        <span className="muted">
+                          {name === 'CommandAudited' && field === 'count' ? 'times run' : field}
+                        </span>{' '}
+                        {value}{' '}
                       </span>
                     ))}
                 </td>
