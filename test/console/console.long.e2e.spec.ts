@@ -257,7 +257,7 @@ describe('the console of a standalone server', () => {
 });
 
 describe('the safeguards of the console on a cluster', () => {
-  onNewCluster();
+  const cluster = onNewCluster();
 
   scenario('counts all replicas after a failover, warns of drains, and shows what they leave', async () => {
     const act = async (action: string, node: string, warning?: string) => {
@@ -303,6 +303,17 @@ describe('the safeguards of the console on a cluster', () => {
     await row('Stores', 'jobs').getByText('read-only').waitFor();
     await row('Stores', 'default').getByText('under-replicated').waitFor();
     await screenshot(page, 'read-only');
+  });
+
+  scenario('names NATS when it has stopped, and calls no node down', async () => {
+    await goTo('Overview');
+    await cluster().nats.stop();
+    await page.getByText('This gateway has lost its connection to NATS').waitFor();
+    await row('Nodes', 'storage-1').getByText('unknown').waitFor();
+    expect(await card('Nodes').getByText('down', { exact: true }).count()).toBe(0);
+    await screenshot(page, 'without-nats');
+    // Without NATS, a graceful stop would wait for its time limit.
+    for (const node of cluster().storageNodes) await node.kill();
   });
 });
 

@@ -84,6 +84,14 @@ export async function post<T>(path: string, json: unknown, options?: RequestOpti
   return (await (await send('POST', path, { ...options, json })).json()) as T;
 }
 
+/** Whether the gateway's health check says that it has lost NATS. A proxy may not pass that check on. */
+export async function isWithoutNats(): Promise<boolean> {
+  const reply = await fetch('../readyz', { cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) })
+    .then((response) => response.json() as Promise<{ reasons?: string[] } | null>)
+    .catch(() => null);
+  return reply?.reasons?.includes('bus disconnected') === true;
+}
+
 export function storePath(store: string): string {
   return `stores/${encodeURIComponent(store)}`;
 }

@@ -15,6 +15,8 @@ export interface ClusterNode {
 }
 
 export interface Cluster {
+  /** Added by the overview. If true, the gateway reports all other nodes as down without knowing their state. */
+  readonly isWithoutNats?: boolean;
   readonly mode: string;
   readonly state: string;
   readonly coordinators: string;

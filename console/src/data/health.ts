@@ -31,13 +31,17 @@ export function storeHealth(
 }
 
 export function clusterProblems({ cluster, stores, statistics }: Observed): string[] {
+  if (cluster.isWithoutNats)
+    return [
+      'This gateway has lost its connection to NATS, so the state of the other nodes is unknown. Check NATS and the network.',
+    ];
   const storesThatAre = (state: Store['outage']) =>
     stores.filter(({ outage }) => outage === state).map(({ name }) => name);
   const { health, partitions, copies } = cluster;
   const named = (label: string, names: readonly string[]) => names.length > 0 && `${label}: ${names.join(', ')}.`;
   const partly = (label: string, count: number) => count > 0 && `${label}: ${counted(count, 'partition')}.`;
   return [
-    health.split && 'This gateway cannot reach a quorum of coordinators.',
+    health.split && 'This gateway cannot reach a quorum of coordinators. They, NATS or the network may be down.',
     partly('Not served', partitions.total - partitions.served),
     named('Unavailable stores', [...new Set([...cluster.refused_stores, ...storesThatAre('unavailable')])]),
     named('Stores that refuse writes', storesThatAre('read-only')),

@@ -45,3 +45,9 @@ it('shows the worst that is known of a store', () => {
   ]);
   expect([healthOf({ replicas: 1 }, 'ok'), healthOf({ outage: 'read-only' }, 'ok')]).toEqual(['ok', 'read-only']);
 });
+
+it('blames no node while the gateway has lost NATS', () => {
+  const health = { ...HEALTHY.health, split: true, down_nodes: ['storage-1'] };
+  const cluster = { ...HEALTHY, state: 'fail', health, isWithoutNats: true };
+  expect(verdict({ cluster })).toEqual(['fail', expect.stringContaining('lost its connection to NATS')]);
+});

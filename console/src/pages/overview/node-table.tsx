@@ -75,7 +75,11 @@ export function NodeTable({ cluster, isStale, colors, onChange }: NodeTableProps
             {node.role === 'coordinator' && node.id === cluster.leader.id && <span className="muted"> (leader)</span>}
           </td>
           <td>
-            <Badge state={isStale ? 'unknown' : node.drained ? 'drained' : node.state} />
+            <Badge
+              state={
+                isStale || (cluster.isWithoutNats && !node.self) ? 'unknown' : node.drained ? 'drained' : node.state
+              }
+            />
           </td>
           <td>{colors.has(node.id) && node.partitions}</td>
           <td>{colors.has(node.id) && (node.copies ?? node.partitions) - node.partitions}</td>

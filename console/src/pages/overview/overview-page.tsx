@@ -1,7 +1,8 @@
 /** The cluster at a glance: its problems, live metrics, the ring, the nodes and the moves in progress. */
 import { type ReactNode, useState } from 'react';
+import { get, isWithoutNats } from '../../api/client.js';
 import type { Cluster, Move, Partition, Store, StoreStatistics } from '../../api/replies.js';
-import { usePolled } from '../../api/use-resource.js';
+import { POLL_MS, usePolled, useResource } from '../../api/use-resource.js';
 import { formatBytes, formatTime } from '../../data/format.js';
 import { clusterProblems, clusterState } from '../../data/health.js';
 import { Badge, Loaded } from '../../parts/feedback.js';
@@ -12,8 +13,14 @@ import { nodeColors, Ring } from './ring.js';
 
 const STATISTICS_POLL_MS = 5000;
 
+async function readCluster(): Promise<Cluster> {
+  const cluster = await get<Cluster>('cluster');
+  const isCutOff = cluster.mode === 'cluster' && (cluster.health.split || cluster.leader.id === null);
+  return { ...cluster, isWithoutNats: isCutOff && (await isWithoutNats()) };
+}
+
 export function OverviewPage(): ReactNode {
-  const cluster = usePolled<Cluster>('cluster');
+  const cluster = useResource('cluster', readCluster, { pollMs: POLL_MS, route: 'GET cluster' });
   const partitions = usePolled<{ partitions: Partition[] }>('cluster/partitions');
   const moves = usePolled<{ moves: Move[]; done_percent?: number }>('cluster/moves');
   const stores = usePolled<{ stores: Store[] }>('stores');
