@@ -718,6 +718,24 @@ describe('the console of a standalone server', () => {
     await run('DEL long');
   });
 
+  scenario('takes a highlighted completion on Enter, and never turns a value into an option', async () => {
+    const afterKeys = async (line: string, ...keys: string[]) => {
+      await commandInput().fill(line);
+      await page.getByRole('listbox').waitFor();
+      for (const key of keys) await page.keyboard.press(key);
+      return commandInput().inputValue();
+    };
+    expect(await afterKeys('hgeta', 'Enter')).toBe('HGETALL ');
+    expect(await afterKeys('hget', 'ArrowDown', 'Enter')).toBe('HGETALL ');
+    expect(await afterKeys('set k v n', 'ArrowDown', 'Enter')).toBe('set k v NX ');
+    expect(await afterKeys('set k v n', 'Tab')).toBe('set k v NX ');
+    expect([await enter('set letter n'), await enter('getdel letter'), await enter('ping')]).toEqual([
+      'OK',
+      '"n"',
+      'PONG',
+    ]);
+  });
+
   scenario('runs a line in the selected database before the page shows the selection', async () => {
     // The browser may handle the next keys before it reports the address that SELECT has set. This reports none.
     await page.evaluate(`history.replaceState(null, '', '#/commands?store=default&database=4')`);

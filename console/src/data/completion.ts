@@ -8,9 +8,15 @@ export interface Completion {
   readonly detail: string;
   /** The whole line after the completion. */
   readonly line: string;
+  /** An option may be meant as a key or a value, so it is not highlighted until the user chooses it. */
+  readonly isOption: boolean;
 }
 
 const normalized = (line: string): string => line.trimStart().replace(/\s+/g, ' ').toUpperCase();
+
+/** Whether the completion adds more than a space to the line. */
+export const addsText = (completion: Completion, line: string): boolean =>
+  normalized(completion.line) !== `${normalized(line)} `;
 
 export function commandOf(line: string, commands: readonly CommandDescription[]): CommandDescription | undefined {
   const typed = `${normalized(line)} `;
@@ -26,7 +32,7 @@ export function completionsOf(line: string, commands: readonly CommandDescriptio
   if (names.length > 0) {
     return names
       .slice(0, MAX_COMPLETIONS)
-      .map(({ name, summary }) => ({ label: name, detail: summary, line: `${name} ` }));
+      .map(({ name, summary }) => ({ label: name, detail: summary, line: `${name} `, isOption: false }));
   }
   const command = commandOf(line, commands);
   const word = typed.slice(typed.lastIndexOf(' ') + 1);
@@ -35,5 +41,5 @@ export function completionsOf(line: string, commands: readonly CommandDescriptio
   return [...options]
     .filter((option) => option.startsWith(word))
     .slice(0, MAX_COMPLETIONS)
-    .map((option) => ({ label: option, detail: '', line: `${line.slice(0, -word.length)}${option} ` }));
+    .map((option) => ({ label: option, detail: '', line: `${line.slice(0, -word.length)}${option} `, isOption: true }));
 }

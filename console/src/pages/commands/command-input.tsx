@@ -2,7 +2,7 @@
 import { type KeyboardEvent, type ReactNode, useId, useState } from 'react';
 import type { CommandDescription } from '../../api/replies.js';
 import { commandLines } from '../../data/command-words.js';
-import { commandOf, completionsOf } from '../../data/completion.js';
+import { addsText, commandOf, completionsOf } from '../../data/completion.js';
 import { addToHistory, historyLines } from './transcript.js';
 
 const MAX_ROWS = 8;
@@ -15,29 +15,33 @@ interface CommandInputProps {
 
 interface Editing {
   readonly line: string;
-  /** The highlighted completion. Undefined while the completions are hidden. */
+  readonly showsCompletions?: boolean;
+  /** The completion that was chosen with the arrow keys. */
   readonly active?: number;
   /** While the history is browsed: the steps back, and the line that was being typed. */
   readonly recalled?: { readonly steps: number; readonly draft: string };
 }
 
 export function CommandInput({ prompt, commands, onRun }: CommandInputProps): ReactNode {
-  const [{ line, active, recalled }, setEditing] = useState<Editing>({ line: '' });
+  const [{ line, showsCompletions, active, recalled }, setEditing] = useState<Editing>({ line: '' });
   const id = useId();
   const rows = line.split('\n').length;
-  const completions = active === undefined || rows > 1 ? [] : completionsOf(line, commands);
-  const chosen = completions[active ?? 0] as (typeof completions)[number] | undefined;
+  const completions = showsCompletions && rows === 1 ? completionsOf(line, commands) : [];
+  const chosen = completions.at(active ?? 0);
+  const highlighted = active === undefined && chosen?.isOption ? undefined : chosen;
 
   /** A positive step goes up: to an earlier completion, or to an older line. */
   const move = (step: number): void => {
     const count = completions.length;
-    if (count > 0) return setEditing({ line, active: ((active ?? 0) - step + count) % count });
+    const next = highlighted ? (active ?? 0) - step : Math.min(0, -step);
+    if (count > 0) return setEditing({ line, showsCompletions, active: (next + count) % count });
     const history = historyLines();
     const steps = Math.max(0, Math.min(history.length, (recalled?.steps ?? 0) + step));
     const draft = recalled?.draft ?? line;
     setEditing({ line: steps === 0 ? draft : history[history.length - steps], recalled: { steps, draft } });
   };
-  const run = (): void => {
+  const enter = (): void => {
+    if (highlighted && addsText(highlighted, line)) return setEditing({ line: highlighted.line });
     setEditing({ line: '' });
     const lines = commandLines(line);
     for (const each of lines) addToHistory(each);
@@ -45,7 +49,7 @@ export function CommandInput({ prompt, commands, onRun }: CommandInputProps): Re
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     const actions: Partial<Record<string, () => void>> = {
-      Enter: event.shiftKey ? undefined : run,
+      Enter: event.shiftKey ? undefined : enter,
       ...((rows === 1 || recalled) && { ArrowUp: () => move(1), ArrowDown: () => move(-1) }),
       Escape: () => setEditing({ line }),
       // Without a completion, Tab moves the focus as usual.
@@ -66,7 +70,7 @@ export function CommandInput({ prompt, commands, onRun }: CommandInputProps): Re
               key={each.label}
               id={`${id}-${index}`}
               role="option"
-              aria-selected={each === chosen}
+              aria-selected={each === highlighted}
               onMouseDown={(event) => {
                 event.preventDefault();
                 setEditing({ line: each.line });
@@ -87,10 +91,10 @@ export function CommandInput({ prompt, commands, onRun }: CommandInputProps): Re
           aria-autocomplete="list"
           aria-expanded={chosen !== undefined}
           aria-controls={`${id}-list`}
-          aria-activedescendant={chosen && `${id}-${active}`}
+          aria-activedescendant={highlighted && `${id}-${active ?? 0}`}
           aria-describedby={`${id}-hint`}
           value={line}
-          onChange={(event) => setEditing({ line: event.target.value, active: 0 })}
+          onChange={(event) => setEditing({ line: event.target.value, showsCompletions: true })}
           onKeyDown={onKeyDown}
           onBlur={() => setEditing({ line, recalled })}
           autoCapitalize="off"
@@ -112,7 +116,11 @@ export function CommandInput({ prompt, commands, onRun }: CommandInputProps): Re
 
 function Hint({ command }: { readonly command: CommandDescription | undefined }): ReactNode {
   if (command === undefined)
-    return <p className="muted">Enter runs the line, Tab completes it, and ↑ and ↓ recall earlier lines.</p>;
+    return (
+      <p className="muted">
+        Enter takes a highlighted completion or runs the line, Tab completes it, and ↑ and ↓ recall earlier lines.
+      </p>
+    );
   return (
     <>
       <code>{command.syntax}</code>
