@@ -620,7 +620,7 @@ describe('the console of a standalone server', () => {
     },
   );
 
-  scenario('warns of a limit below the usage, and then reports the full store', async () => {
+  scenario('names a refused field, warns of a limit below the usage, and reports the full store', async () => {
     await run('STORE CREATE tight');
     await run('SELECT tight');
     await redis.run('SET', 'large', 'x'.repeat(1_200_000));
@@ -631,6 +631,9 @@ describe('the console of a standalone server', () => {
       60_000,
     );
     await visit('stores?store=tight');
+    await button('Edit', card('Settings of tight')).click();
+    await submit('Save', { 'Idle TTL': '1h' });
+    await refused('Save anyway', 'Idle TTL 1 h: is for stores of type session');
     await button('Edit', card('Settings of tight')).click();
     await submit('Save', { 'Memory limit per node': '1mb' });
     await dialog().getByText('At its limit of 1 MiB, writes that need memory are refused.').waitFor();

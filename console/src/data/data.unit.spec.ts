@@ -24,6 +24,7 @@ import { KeyTree, MAX_FOLDER_ENTRIES } from './key-tree.js';
 import { PasteReport } from './paste-report.js';
 import { hitRatioBetween, hotReadsBetween, trafficBetween } from './rates.js';
 import { replyText } from './reply-text.js';
+import { inFormWords } from './field-names.js';
 import { filterProblem } from './filter-problem.js';
 import { amountOf, DURATION, SIZE, TTL } from './quantities.js';
 import { refusalWarnings, removalWarnings } from './store-removals.js';
@@ -339,4 +340,17 @@ it('warns of the changes of a store that would stop its writes, and of no others
 it('takes the end of a name from the start of a character', () => {
   expect([4, 5, 6].map((count) => textOf(tailOf(utf8('aaa€€1'), count)))).toEqual(['€1', '€1', '€1']);
   expect(tailOf(new Uint8Array(9).fill(0x80), 6)).toHaveLength(6);
+});
+
+it('names the fields of a form in a refusal, and leaves quoted text and other words alone', () => {
+  const labels = { idle_ttl_ms: 'Idle TTL', limit_bytes: 'Limit', name: 'Name', type: 'Type', replicas: 'Replicas' };
+  for (const [refusal, shown] of [
+    [
+      'Invalid: idle_ttl_ms 3600000: is for stores of type session; use 0',
+      'Invalid: Idle TTL 1 h: is for stores of type session; use 0',
+    ],
+    ['limit_bytes is 5; allowed: more. replicas 9: use 1', 'Limit is 5 B; allowed: more. Replicas 9: use 1'],
+    ['name "a; type b": constructor is taken', 'Name "a; type b": constructor is taken'],
+  ])
+    expect(inFormWords(refusal, labels)).toBe(shown);
 });

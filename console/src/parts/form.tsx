@@ -1,7 +1,9 @@
 /** Forms that send a request, and the dialog that every change goes through. */
 import { type ReactNode, type SubmitEvent, useEffect, useId, useRef, useState } from 'react';
+import { hasCode } from '../api/client.js';
 import type { Database } from '../api/keys.js';
 import { followChange } from '../api/unattended.js';
+import { inFormWords } from '../data/field-names.js';
 import { Failure, Notices } from './feedback.js';
 
 /** A dialog says that its request is overdue after this time. */
@@ -44,6 +46,8 @@ interface DialogProps {
   readonly place?: Database;
   /** The label of the button that confirms. */
   readonly confirm: string;
+  /** The label of each field of the request, for the errors that name one. */
+  readonly labels?: Readonly<Record<string, string>>;
   readonly isDestructive?: boolean;
   /** Whether the dialog can only be cancelled. */
   readonly isDisabled?: boolean;
@@ -91,7 +95,9 @@ export function Dialog(props: DialogProps): ReactNode {
   const titleId = useId();
   const pending = useRef<{ readonly title: string; readonly reply: Promise<unknown> }>(undefined);
   const { isBusy, error, onSubmit } = useSubmission(async (fields) => {
-    const reply = props.action(fields);
+    const reply = props.action(fields).catch((failure: Error) => {
+      throw hasCode(failure, 'INVALID_REQUEST') ? new Error(inFormWords(failure.message, props.labels ?? {})) : failure;
+    });
     pending.current = { title: props.title, reply };
     const outcome = await reply.finally(() => (pending.current = undefined));
     if (outcome !== 'keep-open') return dialog.current?.close();

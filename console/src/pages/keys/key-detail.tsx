@@ -207,6 +207,7 @@ function TtlDialog({
       title="Set the TTL"
       place={address}
       confirm="Save"
+      labels={{ ttl_ms: TTL_FIELD }}
       isDisabled={!current.data}
       action={save}
       onClose={onClose}

@@ -43,7 +43,14 @@ function NewKeyDialog({ place, onCreate, onClose }: NewKeyProps & { readonly onC
     onCreate(address);
   };
   return (
-    <Dialog title="New key" place={place} confirm="Create" action={submit} onClose={onClose}>
+    <Dialog
+      title="New key"
+      place={place}
+      confirm="Create"
+      labels={{ key: 'Key', ttl_ms: 'TTL' }}
+      action={submit}
+      onClose={onClose}
+    >
       <BytesField name="Key" />
       <label>
         Type

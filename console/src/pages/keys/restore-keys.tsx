@@ -59,6 +59,7 @@ function RestoreDialog({ place, onRestore, onClose }: RestoreDialogProps): React
       place={place}
       confirm={preview ? 'Restore' : 'Preview'}
       isDestructive={preview !== undefined}
+      labels={{ match: 'Pattern', to: 'Local time' }}
       action={submit}
       onClose={onClose}
     >

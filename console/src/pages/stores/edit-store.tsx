@@ -33,6 +33,13 @@ const EDITABLE: readonly Setting[] = [
   { field: 'changes', choices: ['off', 'keys', 'values'] },
 ];
 
+export const STORE_LABELS: Readonly<Record<string, string>> = Object.fromEntries(
+  ['name', 'type', 'engine', 'durable', 'replica_staleness_ms', ...EDITABLE.map(({ field }) => field)].map((field) => [
+    field,
+    labelOf(field),
+  ]),
+);
+
 const settingOf = (store: Store, field: string): string | number => (store[field] ?? 0) as string | number;
 
 interface EditStoreProps {
@@ -83,6 +90,7 @@ export function EditStore({ store: opened, onChange, onClose }: EditStoreProps):
       title={`Edit ${store.name}`}
       confirm={isWarned ? 'Save anyway' : 'Save'}
       isDestructive={isWarned}
+      labels={STORE_LABELS}
       action={save}
       onClose={onClose}
     >

@@ -15,7 +15,7 @@ import { Card, Table } from '../../parts/layout.js';
 import { fieldAmount, QuantityField } from '../../parts/quantity-field.js';
 import { reveal } from '../../parts/reveal.js';
 import { keysLink, pageLink, useRoute } from '../../route.js';
-import { EditStore } from './edit-store.js';
+import { EditStore, STORE_LABELS } from './edit-store.js';
 import { labelOf, SettingList } from './store-settings.js';
 
 const COLUMNS = [
@@ -189,7 +189,7 @@ function NewStore({ onChange }: { readonly onChange: () => void }): ReactNode {
     onChange();
   };
   return (
-    <DialogButton label="New store" title="New store" confirm="Create" action={create}>
+    <DialogButton label="New store" title="New store" confirm="Create" labels={STORE_LABELS} action={create}>
       <label>
         Name
         <input name="name" required />
