@@ -417,25 +417,6 @@ describe('the console of a standalone server', () => {
     await button('Clear').click();
   });
 
-  scenario('stops a paste on request, and at a logout', async () => {
-    const start = () => paste(['INCR stopped', 'INCR stopped', 'INCR stopped']);
-    await holding(/\/command\?/, start, async () => {
-      await button('Stop 2 waiting commands').click();
-      await goTo('Search');
-      await page.getByText('3 commands left to run.').waitFor();
-    });
-    await page.getByRole('status').getByText('3 commands: 1 succeeded, 0 failed, 2 not run.').waitFor();
-    await goTo('Command line');
-    await holding(/\/command\?/, start, async () => {
-      await button('Log out default').click();
-      await logIn('default', PASSWORD);
-      await commandInput().waitFor();
-    });
-    await until('the line that was sent has run', async () => (await run('GET stopped')) !== '1', 60_000);
-    expect(await enter('GETDEL stopped')).toBe('"2"');
-    await button('Clear').click();
-  });
-
   scenario('creates keys of any type with a TTL, and adds no newline to their names', async () => {
     await visit('keys?store=default&database=0');
     for (const [type, fields] of [
@@ -497,20 +478,6 @@ describe('the console of a standalone server', () => {
     },
   );
 
-  scenario('distinguishes long keys that differ at the end or in the middle', async () => {
-    const nameOf = (middle: string, end: string) => `long:${'x'.repeat(200)}${middle}${'x'.repeat(93)}${end}`;
-    await redis.run('MSET', nameOf('a', '1'), 'v', nameOf('a', '2'), 'v', nameOf('b', '2'), 'v');
-    await visit('keys?match=long:*');
-    await page.getByText('3 keys on this page').waitFor();
-    const links = card('Keys').getByRole('link');
-    expect(new Set(await links.allTextContents()).size).toBe(3);
-    await links.filter({ hasText: 'x1 (300 B' }).click();
-    await button('More').click();
-    await card('Selected key').getByText(nameOf('a', '1')).waitFor();
-    await screenshot(page, 'long-keys');
-    await run('UNLINK-MATCH long:*');
-  });
-
   scenario('keeps a query across a reload, and shows the results of the chosen index', async () => {
     for (const name of ['cups', 'pots']) {
       await run(`FT.CREATE ${name} PREFIX 1 ${name}: SCHEMA name TEXT`);
@@ -537,23 +504,6 @@ describe('the console of a standalone server', () => {
     await button('Tree').click();
     await page.getByText('2 keys in all').waitFor();
     for (const name of ['cups', 'pots']) await run(`FT.DROPINDEX ${name} DD`);
-  });
-
-  scenario('undoes a deletion, and keeps what its user wrote before', async () => {
-    await run('MSET oops:1 a oops:2 b');
-    await visit('changes?match=oops:*&user=default');
-    await button('Undo').click();
-    await dialog().getByText('Keys that were created in this period are deleted.').waitFor();
-    await confirm('Cancel');
-    await run('DEL oops:1');
-    await search('Command', 'del');
-    await button('Undo from this change on', row('Changes', 'deleted')).click();
-    await dialog().getByText('This covers all commands').waitFor();
-    await dialog().getByText('1 set, 0 deleted').waitFor();
-    await screenshot(page, 'undo-from');
-    await confirm('Undo');
-    expect(await run('MGET oops:1 oops:2')).toEqual(['a', 'b']);
-    await run('DEL oops:1 oops:2');
   });
 
   scenario('says why a filter of changes is invalid, and includes the whole day of Until', async () => {
@@ -619,31 +569,6 @@ describe('the console of a standalone server', () => {
       await visit('stores');
     },
   );
-
-  scenario('names a refused field, warns of a limit below the usage, and reports the full store', async () => {
-    await run('STORE CREATE tight');
-    await run('SELECT tight');
-    await redis.run('SET', 'large', 'x'.repeat(1_200_000));
-    await run('SELECT default');
-    await eventually(
-      'the usage is reported',
-      async () => expect(String(await run('STORE INFO tight'))).toContain(',items,1,'),
-      60_000,
-    );
-    await visit('stores?store=tight');
-    await button('Edit', card('Settings of tight')).click();
-    await submit('Save', { 'Idle TTL': '1h' });
-    await refused('Save anyway', 'Idle TTL 1 h: is for stores of type session');
-    await button('Edit', card('Settings of tight')).click();
-    await submit('Save', { 'Memory limit per node': '1mb' });
-    await dialog().getByText('At its limit of 1 MiB, writes that need memory are refused.').waitFor();
-    await confirm('Save anyway');
-    await row('Stores', 'tight').getByText('full').waitFor();
-    await visit('overview');
-    await page.getByText('Full stores: tight.').waitFor();
-    await card('Nodes').getByText('degraded').waitFor();
-    await run('STORE DROP tight');
-  });
 
   scenario('draws the memory by prefix, opens a prefix, and deletes one after a preview', async () => {
     await redis.run('MSET', 'img:big:1', 'x'.repeat(1_100_000), 'img:a*:1', 'v', 'img:a*:2', 'v', 'img:ab:1', 'v');
@@ -728,6 +653,7 @@ describe('the console of a standalone server', () => {
       for (const key of keys) await page.keyboard.press(key);
       return commandInput().inputValue();
     };
+    await goTo('Command line');
     expect(await afterKeys('hgeta', 'Enter')).toBe('HGETALL ');
     expect(await afterKeys('hget', 'ArrowDown', 'Enter')).toBe('HGETALL ');
     expect(await afterKeys('set k v n', 'ArrowDown', 'Enter')).toBe('set k v NX ');

@@ -23,6 +23,12 @@ const {
   confirm,
   showKey,
   visit,
+  refused,
+  search,
+  commandInput,
+  enter,
+  paste,
+  holding,
   atWidth,
   namesIn,
   logIn,
@@ -133,6 +139,31 @@ describe('the console of a standalone server', () => {
     expect(await run('SELECT web')).toMatch(/^-/);
   });
 
+  scenario('names a refused field, warns of a limit below the usage, and reports the full store', async () => {
+    await run('STORE CREATE tight');
+    await run('SELECT tight');
+    await redis.run('SET', 'large', 'x'.repeat(1_200_000));
+    await run('SELECT default');
+    await eventually(
+      'the usage is reported',
+      async () => expect(String(await run('STORE INFO tight'))).toContain(',items,1,'),
+      60_000,
+    );
+    await visit('stores?store=tight');
+    await button('Edit', card('Settings of tight')).click();
+    await submit('Save', { 'Idle TTL': '1h' });
+    await refused('Save anyway', 'Idle TTL 1 h: is for stores of type session');
+    await button('Edit', card('Settings of tight')).click();
+    await submit('Save', { 'Memory limit per node': '1mb' });
+    await dialog().getByText('At its limit of 1 MiB, writes that need memory are refused.').waitFor();
+    await confirm('Save anyway');
+    await row('Stores', 'tight').getByText('full').waitFor();
+    await visit('overview');
+    await page.getByText('Full stores: tight.').waitFor();
+    await card('Nodes').getByText('degraded').waitFor();
+    await run('STORE DROP tight');
+  });
+
   scenario('lists the search indexes and runs a query', async () => {
     await run('FT.CREATE items PREFIX 1 item: SCHEMA name TEXT');
     await redis.run('HSET', 'item:1', 'name', 'Green teas', HTML_KEY, HTML_VALUE);
@@ -234,6 +265,57 @@ describe('the console of a standalone server', () => {
     for (const line of ['SELECT 2', 'FLUSHDB', 'SELECT 0']) await run(line);
     await page.getByLabel('Database').selectOption('2');
     await page.getByText('All keys').waitFor();
+  });
+
+  scenario('stops a paste on request, and at a logout', async () => {
+    await visit('commands?store=default&database=0');
+    const start = () => paste(['INCR stopped', 'INCR stopped', 'INCR stopped']);
+    await holding(/\/command\?/, start, async () => {
+      await button('Stop 2 waiting commands').click();
+      await goTo('Search');
+      await page.getByText('3 commands left to run.').waitFor();
+    });
+    await page.getByRole('status').getByText('3 commands: 1 succeeded, 0 failed, 2 not run.').waitFor();
+    await goTo('Command line');
+    await holding(/\/command\?/, start, async () => {
+      await button('Log out default').click();
+      await logIn('default', PASSWORD);
+      await commandInput().waitFor();
+    });
+    await until('the line that was sent has run', async () => (await run('GET stopped')) !== '1', 60_000);
+    expect(await enter('GETDEL stopped')).toBe('"2"');
+    await button('Clear').click();
+  });
+
+  scenario('distinguishes long keys that differ at the end or in the middle', async () => {
+    const nameOf = (middle: string, end: string) => `long:${'x'.repeat(200)}${middle}${'x'.repeat(93)}${end}`;
+    await redis.run('MSET', nameOf('a', '1'), 'v', nameOf('a', '2'), 'v', nameOf('b', '2'), 'v');
+    await visit('keys?match=long:*');
+    await page.getByText('3 keys on this page').waitFor();
+    const links = card('Keys').getByRole('link');
+    expect(new Set(await links.allTextContents()).size).toBe(3);
+    await links.filter({ hasText: 'x1 (300 B' }).click();
+    await button('More').click();
+    await card('Selected key').getByText(nameOf('a', '1')).waitFor();
+    await screenshot(page, 'long-keys');
+    await run('UNLINK-MATCH long:*');
+  });
+
+  scenario('undoes a deletion, and keeps what its user wrote before', async () => {
+    await run('MSET oops:1 a oops:2 b');
+    await visit('changes?match=oops:*&user=default');
+    await button('Undo').click();
+    await dialog().getByText('Keys that were created in this period are deleted.').waitFor();
+    await confirm('Cancel');
+    await run('DEL oops:1');
+    await search('Command', 'del');
+    await button('Undo from this change on', row('Changes', 'deleted')).click();
+    await dialog().getByText('This covers all commands').waitFor();
+    await dialog().getByText('1 set, 0 deleted').waitFor();
+    await screenshot(page, 'undo-from');
+    await confirm('Undo');
+    expect(await run('MGET oops:1 oops:2')).toEqual(['a', 'b']);
+    await run('DEL oops:1 oops:2');
   });
 
   scenario('shows no health while the gateway hangs, and lets the user leave a save', async () => {
