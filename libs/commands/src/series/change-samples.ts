@@ -2,11 +2,11 @@
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Mutation } from '../context/collections.js';
 import { writeEdit } from '../json/document/edit-log.js';
-import type { Keyspace } from '../context/storage-context.js';
+import type { Keyspace, StorageContext } from '../context/storage-context.js';
 import { type Change, includeSkipped, keptTime } from './compaction.js';
 import type { Labels, Policy, Settings } from './definition.js';
 import { SampleCursor } from './sample-cursor.js';
-import { valueText } from './series-command.js';
+import { openSeries, valueText } from './series-command.js';
 import { SERIES_TYPE, tsdbError } from './series-type.js';
 import { series } from './series.js';
 
@@ -81,6 +81,25 @@ export function removeSamples(mutation: Mutation, { from, to, retainedTime }: Ch
   includeSkipped(mutation, from, to);
   if (mutation.edits !== undefined) writeEdit(mutation.edits, 'TS.DEL', [String(from), String(to)]);
   return count - series.count - hidden;
+}
+
+/**
+ * Keeps the expired samples of key 1 from reappearing when its retention grows or its newest sample is removed. Rules still
+ * need them, so a source only hides them. Returns false if the keyspace has refused the change.
+ */
+export function discardExpired(context: StorageContext): boolean {
+  const { retainedTime, settings } = series;
+  const expired = removalOf(0, retainedTime - 1);
+  if (expired === undefined && settings.expiredUntil === 0) return true;
+  const mutation = beginChange(context.keyspace, 1);
+  settings.expiredUntil = settings.rules.length > 0 ? retainedTime : 0;
+  if (expired !== undefined && settings.rules.length === 0) removeSamples(mutation, expired);
+  series.putSettings(mutation);
+  mutation.silence();
+  mutation.assumeNoGrowth();
+  if (!context.keyspace.mutate(mutation)) return false;
+  openSeries(context, 'write');
+  return true;
 }
 
 function resolve(policy: Policy, stored: number, given: number): number {

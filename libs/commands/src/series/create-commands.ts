@@ -2,7 +2,7 @@
 import type { Mutation } from '../context/collections.js';
 import { writeEdit } from '../json/document/edit-log.js';
 import { KEY } from '../table/argument-docs.js';
-import { beginChange, optionWords } from './change-samples.js';
+import { beginChange, discardExpired, optionWords } from './change-samples.js';
 import { Settings } from './definition.js';
 import { parseOptions, type SeriesOptions } from './parse-settings.js';
 import { defineSeriesCommand, openSeries, OPTIONS, WRITES_KEY } from './series-command.js';
@@ -46,13 +46,14 @@ export const tsAlter = defineSeriesCommand({
   execute(context) {
     const { keyspace, reply, request } = context;
     const { settings, labels } = parseOptions(new WordReader(request, 2));
-    const elements = openSeries(context, 'write');
+    const oldLabels = labelsOf(openSeries(context, 'write'));
+    if (settings.retentionMs !== undefined && !discardExpired(context)) return 'done';
     const mutation = beginChange(keyspace, 1);
     Object.assign(series.settings, settings);
     series.putSettings(mutation);
     if (labels !== undefined) putLabels(mutation, labels);
     if (mutation.edits !== undefined)
-      writeEdit(mutation.edits, 'TS.ALTER', optionWords(series.settings, labels ?? labelsOf(elements)));
+      writeEdit(mutation.edits, 'TS.ALTER', optionWords(series.settings, labels ?? oldLabels));
     if (keyspace.mutate(mutation)) reply.ok();
     return 'done';
   },

@@ -2,7 +2,8 @@
  * What a series has besides its samples, and how that is stored. Numbers are little-endian, and a text has a length u32.
  * Keys and labels are texts with one character for each byte.
  *
- *     settings   retention f64 | IGNORE's time f64 and value f64 | chunk size f64 | policy u8 | uncompressed u8 | links
+ *     settings   retention f64 | IGNORE's time f64 and value f64 | chunk size f64 | expired until f64 | policy u8 |
+ *                uncompressed u8 | links
  *     links      nothing, or 0 and the source's key, or 1 and rules
  *     rule       destination | aggregator u8 | bucket f64 | alignment f64 | the last skipped timestamp f64
  *     labels     name and value of each
@@ -19,7 +20,7 @@ export const MAX_LABELS_BYTES = 64 * 1024;
 export const MAX_RULES = 256;
 export const MIN_CHUNK_SIZE = 48;
 export const MAX_CHUNK_SIZE = 1_048_576;
-const FIXED_BYTES = 34;
+const FIXED_BYTES = 42;
 
 export interface Rule extends BucketGrid {
   readonly destination: string;
@@ -34,6 +35,8 @@ export const NO_RULES: readonly Rule[] = [];
 
 export class Settings {
   retentionMs = 0;
+  /** The samples before this time have expired, whatever the retention is now. */
+  expiredUntil = 0;
   ignoredMs = 0;
   ignoredChange = 0;
   policy: Policy = 'block';
@@ -50,8 +53,9 @@ export class Settings {
     this.ignoredMs = readFloat(buffer, offset + 8);
     this.ignoredChange = readFloat(buffer, offset + 16);
     this.chunkSize = readFloat(buffer, offset + 24);
-    this.policy = POLICIES[buffer[offset + 32]];
-    this.isUncompressed = buffer[offset + 33] === 1;
+    this.expiredUntil = readFloat(buffer, offset + 32);
+    this.policy = POLICIES[buffer[offset + 40]];
+    this.isUncompressed = buffer[offset + 41] === 1;
     this.source = undefined;
     this.rules = NO_RULES;
     if (length !== FIXED_BYTES) this.readLinks(buffer.subarray(offset, offset + length));
@@ -60,7 +64,7 @@ export class Settings {
 
   toBytes(): Uint8Array {
     const out = new ByteWriter();
-    for (const number of [this.retentionMs, this.ignoredMs, this.ignoredChange, this.chunkSize])
+    for (const number of [this.retentionMs, this.ignoredMs, this.ignoredChange, this.chunkSize, this.expiredUntil])
       writeFloat(out, number);
     out.u8(POLICIES.indexOf(this.policy));
     out.u8(Number(this.isUncompressed));
@@ -112,7 +116,9 @@ export function checkedSettings(bytes: Uint8Array): Settings | undefined {
   const { retentionMs, ignoredMs, ignoredChange, chunkSize, policy, rules, partners } = settings;
   const times = rules.flatMap(({ bucketMs, alignment, skippedTime }) => [bucketMs - 1, alignment, skippedTime + 1]);
   const isValid =
-    [retentionMs, ignoredMs, ...times].every((time) => Number.isSafeInteger(time) && time >= 0) &&
+    [retentionMs, ignoredMs, settings.expiredUntil, ...times].every(
+      (time) => Number.isSafeInteger(time) && time >= 0,
+    ) &&
     ignoredChange >= 0 &&
     isChunkSize(chunkSize) &&
     policy !== undefined &&

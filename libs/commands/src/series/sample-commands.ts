@@ -12,7 +12,15 @@ import { wrongArityText } from '../table/command-errors.js';
 import { KEY } from '../table/argument-docs.js';
 import { type ArgumentDoc, keyRange } from '../table/command-row.js';
 import type { Outcome, StorageCommand } from '../table/command.js';
-import { addSample, beginChange, changeOf, isIgnored, removalOf, removeSamples } from './change-samples.js';
+import {
+  addSample,
+  beginChange,
+  changeOf,
+  discardExpired,
+  isIgnored,
+  removalOf,
+  removeSamples,
+} from './change-samples.js';
 import { compactionsAfter, reachesDestination } from './compaction.js';
 import { createSeries } from './create-commands.js';
 import type { Policy } from './definition.js';
@@ -88,6 +96,7 @@ export const tsDel = defineSeriesCommand({
     const removal = removalOf(from, to);
     if (removal === undefined) return (reply.integer(0), 'done');
     if (hasRules && !context.isInTransaction) return 'needs-transaction';
+    if (to >= series.lastTime && !discardExpired(context)) return 'done';
     const mutation = beginChange(keyspace, 1);
     const count = removeSamples(mutation, removal);
     mutation.assumeNoGrowth();

@@ -91,7 +91,8 @@ export function rebuildSeries(out: KeyCommands, strings: ByteStrings): void {
   out.add('TS.CREATE', ...optionWords(settings, labels).map(latin1Bytes));
   for (let nth = 1; nth < strings.count; nth++) {
     const { times, values, count } = readSamples(strings.at(nth));
-    for (let i = 0; i < count; i++) out.add('TS.ADD', String(times[i]), valueText(values[i]));
+    for (let i = 0; i < count; i++)
+      if (times[i] >= settings.expiredUntil) out.add('TS.ADD', String(times[i]), valueText(values[i]));
   }
 }
 

@@ -85,8 +85,8 @@ export class Series {
 
   /** The earliest time within the retention. */
   get retainedTime(): number {
-    const { retentionMs } = this.settings;
-    return retentionMs === 0 ? 0 : Math.max(0, this.lastTime - retentionMs);
+    const { retentionMs, expiredUntil } = this.settings;
+    return Math.max(expiredUntil, retentionMs === 0 ? 0 : this.lastTime - retentionMs);
   }
 
   /** The rank after the last chunk. It stands for the newest sample. */

@@ -8,7 +8,7 @@ import { beginFollowUps } from '../cross-partition/follow-ups.js';
 import { KEY } from '../table/argument-docs.js';
 import type { Outcome } from '../table/command.js';
 import { bucketStart } from './aggregators.js';
-import { addSample, beginChange, removalOf, removeSamples } from './change-samples.js';
+import { addSample, beginChange, discardExpired, removalOf, removeSamples } from './change-samples.js';
 import { readFloat, writeFloat } from './chunk-codec.js';
 import { bucketValue } from './compaction.js';
 import { checkedSettings } from './definition.js';
@@ -143,6 +143,7 @@ function compact(context: StorageContext): Outcome {
     openSeries(context, 'write');
     const removal = hasValue ? undefined : removalOf(from, to);
     if (hasValue ? from < series.retainedTime || from >= MAX_TIME : removal === undefined) continue;
+    if (!hasValue && to >= series.lastTime && !discardExpired(context)) return 'done';
     const mutation = beginChange(keyspace, 1);
     if (removal === undefined) addSample(mutation, from, valueAt(request, index + 2), 'last');
     else removeSamples(mutation, removal);

@@ -68,6 +68,32 @@ describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
     expect(last('TS.RANGE s - + COUNT 2 AGGREGATION sum 1 EMPTY').join(' ')).toBe('1,1 2,0');
   });
 
+  it.each([
+    ['a longer retention', 'TS.ALTER s RETENTION 1000', '95,3 100,4'],
+    ['no retention', 'TS.ALTER s RETENTION 0', '95,3 100,4'],
+    ['the removal of the newest sample', 'TS.DEL s 100 100', '95,3'],
+  ])('shows no expired sample after %s, and accepts a late one', (_, change, kept) => {
+    rig.run('TS.CREATE s RETENTION 10', 'TS.MADD s 1 1 s 88 2 s 95 3 s 100 4', change);
+    expect(last('TS.RANGE s - +').join(' ')).toBe(kept);
+    expect(field(last('TS.INFO s'), 'firstTimestamp')).toBe(95);
+    expect(last('TS.ADD s 88 7', 'TS.RANGE s - +').join(' ')).toBe(`88,7 ${kept}`);
+  });
+
+  it('keeps expired samples in their bucket, and hidden, after a longer retention', () => {
+    rig.run(...RULE, 'TS.ALTER a RETENTION 2', 'TS.MADD a 1 1 a 2 2 a 8 4', 'TS.ALTER a RETENTION 0');
+    rig.run(['RESTORE', 'copy', '0', Buffer.from(last('DUMP a'), 'latin1')]);
+    expect(rig.run('TS.RANGE a - +', 'TS.RANGE copy - +').join(' ')).toBe('8,4 8,4');
+    expect(last('TS.ADD a 5 1')).toBe('-ERR TSDB: Timestamp is older than retention');
+    expect(last('TS.ADD a 10 1', 'TS.RANGE b - +')).toEqual([[0, '7']]);
+    rig.run('TS.DELETERULE a b', 'TS.ALTER a RETENTION 0', 'TS.ADD a 5 1');
+    expect(last('TS.RANGE a - +').join(' ')).toBe('5,1 8,4 10,1');
+  });
+
+  it('shows no expired bucket after a removal has reopened the newest one', () => {
+    rig.run(...RULE, 'TS.ALTER b RETENTION 10', 'TS.MADD a 1 1 a 11 2 a 21 3 a 31 4', 'TS.DEL a 31 31');
+    expect(last('TS.RANGE b - +')).toEqual([[10, '2']]);
+  });
+
   it('counts, ignores and filters samples', () => {
     rig.run('TS.INCRBY n 5 TIMESTAMP 1', 'TS.DECRBY n 2 TIMESTAMP 1', 'TS.INCRBY n 0.5 TIMESTAMP 2', 'TS.ADD n 3 nan');
     expect(last('TS.RANGE n - +').join(' ')).toBe('1,3 2,3.5 3,NaN');
