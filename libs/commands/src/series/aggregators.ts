@@ -1,4 +1,5 @@
 /** Time buckets, and the functions that turn the samples of one into a value. */
+import type { Samples } from './chunk-codec.js';
 
 /** Rules store the indexes, so only append to this list. */
 export const AGGREGATORS = [
@@ -68,11 +69,23 @@ export class Bucket {
     this.count = this.nanCount = this.sum = this.mean = this.squares = this.area = 0;
   }
 
-  add(time: number, value: number): void {
-    if (Number.isNaN(value)) return void this.nanCount++;
-    this.count++;
-    this.sum += value;
-    if (this.isDetailed) this.addDetails(time, value);
+  /** Adds the samples from index `start` up or down to `end`, which is excluded. */
+  add({ times, values }: Samples, start: number, end: number): void {
+    const step = start < end ? 1 : -1;
+    let { sum, count } = this;
+    // The details have a loop of their own, because a call would keep the sum out of a register.
+    if (this.isDetailed) {
+      for (let i = start, nth = count; i !== end; i += step)
+        if (!Number.isNaN(values[i])) this.addDetails(times[i], values[i], ++nth);
+    }
+    for (let i = start; i !== end; i += step) {
+      if (Number.isNaN(values[i])) continue;
+      sum += values[i];
+      count++;
+    }
+    this.nanCount += Math.abs(end - start) - (count - this.count);
+    this.sum = sum;
+    this.count = count;
   }
 
   /** Whether the bucket has a sample that the aggregator counts. */
@@ -116,11 +129,11 @@ export class Bucket {
     return width === 0 ? last : area / width;
   }
 
-  private addDetails(time: number, value: number): void {
+  private addDetails(time: number, value: number, count: number): void {
     const distance = value - this.mean;
-    this.mean += distance / this.count;
+    this.mean += distance / count;
     this.squares += distance * (value - this.mean);
-    if (this.count === 1) {
+    if (count === 1) {
       this.firstTime = this.lastTime = time;
       this.first = this.last = this.min = this.max = value;
     } else if (time > this.lastTime) {

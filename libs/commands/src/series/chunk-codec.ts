@@ -23,6 +23,7 @@ const NO_DECIMALS = POWERS.length;
 /** The difference of two such numbers is exact in zigzag form. */
 const MAX_DIGITS = 2 ** 50;
 export const MAX_SAMPLE_BYTES = 18;
+const NEGATED_CHANGES = Float64Array.from({ length: CHANGE }, (_, tag) => negatedZigzag(tag));
 
 const FLOAT = new DataView(new ArrayBuffer(8));
 
@@ -106,39 +107,69 @@ export class ChunkEncoder {
   }
 }
 
-/** Appends the samples of a chunk. Damaged bytes give wrong samples, but never more than one for each byte. */
-export function decodeChunk(buffer: Uint8Array, offset: number, length: number, firstTime: number, out: Samples): void {
-  out.reserve(length);
-  const { times, values } = out;
-  let { count } = out;
-  let time = firstTime;
-  let interval = 0;
-  let power = 1;
-  let digits = 0;
-  let value = 0;
-  for (let at = offset, end = offset + length; at < end;) {
-    const tag = buffer[at++];
-    if (tag >= CHANGE) {
-      if ((tag & 1) === 1) {
-        interval = readVarint(buffer, at, end);
-        at = varintEnd;
-      }
-      if (tag >= RAW) {
-        for (let i = 0; i < 8; i++) FLOAT.setUint8(i, buffer[at++]);
-        value = FLOAT.getFloat64(0, true);
-      } else {
-        if (tag >= DIGITS) power = POWERS[buffer[at++]];
-        const number = readVarint(buffer, at, end);
-        at = varintEnd;
-        digits = (tag >= DIGITS ? 0 : digits) + (number % 2 === 0 ? number / 2 : -(number + 1) / 2);
-        if (tag >= DIGITS || number !== 0) value = digits / power;
-      }
-    } else if (tag !== 0) value = (digits += (tag >>> 1) ^ -(tag & 1)) / power;
-    times[count] = time += interval;
-    values[count++] = value;
+class ChunkDecoder {
+  private at = 0;
+  private time = 0;
+  private interval = 0;
+  /** The last value is their quotient. One without a short decimal form has the power 1. */
+  private digits = 0;
+  private power = 1;
+
+  /** Appends the samples of a chunk. Damaged bytes give wrong samples, but never more than one for each byte. */
+  read(buffer: Uint8Array, offset: number, length: number, firstTime: number, out: Samples): void {
+    out.reserve(length);
+    this.at = offset;
+    this.time = firstTime;
+    this.interval = this.digits = 0;
+    this.power = 1;
+    for (const end = offset + length; this.at < end;) {
+      if (buffer[this.at] < CHANGE) this.readRegular(buffer, end, out);
+      else this.readTagged(buffer, end, out);
+    }
   }
-  out.count = count;
+
+  /** Reads a run of one-byte samples. The loop calls nothing, so that its numbers stay in registers. */
+  private readRegular(buffer: Uint8Array, end: number, out: Samples): void {
+    const { times, values } = out;
+    const { interval, power } = this;
+    let { at, time, digits } = this;
+    let { count } = out;
+    for (; at < end && buffer[at] < CHANGE; at++, count++) {
+      times[count] = time += interval;
+      values[count] = (digits -= NEGATED_CHANGES[buffer[at]]) / power;
+    }
+    this.at = at;
+    this.time = time;
+    this.digits = digits;
+    out.count = count;
+  }
+
+  private readTagged(buffer: Uint8Array, end: number, out: Samples): void {
+    const tag = buffer[this.at++];
+    if ((tag & 1) === 1) this.interval = this.readVarint(buffer, end);
+    if (tag >= RAW) {
+      this.digits = readFloat(buffer, this.at);
+      this.power = 1;
+      this.at += 8;
+    } else {
+      if (tag >= DIGITS) this.power = POWERS[buffer[this.at++]];
+      this.digits = (tag >= DIGITS ? 0 : this.digits) - negatedZigzag(this.readVarint(buffer, end));
+    }
+    out.times[out.count] = this.time += this.interval;
+    out.values[out.count++] = this.digits / this.power;
+  }
+
+  private readVarint(buffer: Uint8Array, end: number): number {
+    let number = 0;
+    for (let unit = 1; this.at < end; unit *= 0x80) {
+      number += (buffer[this.at] & 0x7f) * unit;
+      if (buffer[this.at++] < 0x80) break;
+    }
+    return number;
+  }
 }
+
+export const decoder = new ChunkDecoder();
 
 export function writeFloat(out: ByteWriter, value: number): void {
   out.reserve(8);
@@ -161,22 +192,13 @@ function zigzag(number: number): number {
   return number < 0 ? -2 * number - 1 : 2 * number;
 }
 
+/** The decoder subtracts negated changes, because adding a change of 0 would turn -0 into 0. */
+function negatedZigzag(number: number): number {
+  return Math.ceil(number / 2) * (2 * (number & 1) - 1) + 0;
+}
+
 function writeVarint(out: ByteWriter, number: number): void {
   let rest = number;
   for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) out.u8((rest % 0x80) | 0x80);
   out.u8(rest);
-}
-
-/** The offset after the varint that was read last. */
-let varintEnd = 0;
-
-function readVarint(buffer: Uint8Array, offset: number, end: number): number {
-  let number = 0;
-  let at = offset;
-  for (let unit = 1; at < end; unit *= 0x80) {
-    number += (buffer[at] & 0x7f) * unit;
-    if (buffer[at++] < 0x80) break;
-  }
-  varintEnd = at;
-  return number;
 }

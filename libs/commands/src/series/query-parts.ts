@@ -7,6 +7,7 @@ import { latin1Text } from '#libs/foundation/kernel';
 import { decodeReply, ReplyWriter, type RespVersion } from '#libs/protocol/resp';
 import { type Request, requestOfWords } from '../arguments/request.js';
 import { Bucket } from './aggregators.js';
+import { Samples } from './chunk-codec.js';
 import { decodeLabels, type Labels } from './definition.js';
 import { Query, type Reducer } from './parse-query.js';
 import { type Rows, rowWidth } from './read-range.js';
@@ -86,7 +87,7 @@ function grouped(results: readonly Result[], query: Query, { label, reducer }: N
   const groups = new Map<string, Result[]>();
   for (const result of results) {
     const value = result.labels.get(label);
-    if (value !== undefined) (groups.get(value) ?? groups.set(value, []).get(value)!).push(result);
+    if (value !== undefined) addTo(groups, value, result);
   }
   return Array.from(groups, ([value, members]) => ({
     name: `${label}=${value}`,
@@ -97,16 +98,15 @@ function grouped(results: readonly Result[], query: Query, { label, reducer }: N
 }
 
 function reduced(members: readonly Result[], { direction, count }: Query, reducer: Reducer): Rows {
-  const buckets = new Map<number, Bucket>();
-  members.forEach(({ rows }, nth) => {
-    for (let at = 0; at < rows.length; at += 2) {
-      if (!buckets.has(rows[at])) buckets.set(rows[at], new Bucket([reducer]));
-      buckets.get(rows[at])!.add(nth, rows[at + 1]);
-    }
-  });
-  const times = [...buckets.keys()].sort((a, b) => direction * (a - b)).slice(0, count);
+  const values = new Map<number, number[]>();
+  for (const { rows } of members) for (let at = 0; at < rows.length; at += 2) addTo(values, rows[at], rows[at + 1]);
+  const times = [...values.keys()].sort((a, b) => direction * (a - b)).slice(0, count);
+  const [bucket, samples] = [new Bucket([reducer]), new Samples()];
   return times.flatMap((time) => {
-    const bucket = buckets.get(time)!;
+    samples.count = 0;
+    for (const value of values.get(time)!) samples.add(samples.count, value);
+    bucket.clear();
+    bucket.add(samples, 0, samples.count);
     return [time, reducer === 'sum' && bucket.count === 0 ? Number.NaN : bucket.valueOf(reducer)];
   });
 }
@@ -132,6 +132,10 @@ function writeResult(reply: ReplyWriter, query: Query, { name, labels, rows, sou
     for (const text of texts) reply.bulkText(text);
   }
   writeRows(reply, rows, rowWidth(query), isGet);
+}
+
+function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
+  (lists.get(key) ?? lists.set(key, []).get(key)!).push(item);
 }
 
 function sorted(results: readonly Result[]): Result[] {

@@ -111,16 +111,19 @@ class RangeRead {
 
   /** Moves the cursor over the samples of a period. */
   private fill(bucket: Bucket, from: number, to: number): void {
-    const { isFiltered } = this;
     const { direction } = this.query;
+    const { samples } = cursor;
     bucket.clear();
     for (; this.hasSample; this.hasSample = cursor.settle(direction)) {
-      const { times, values, count } = cursor.samples;
-      let i = cursor.index;
-      for (; i >= 0 && i < count && times[i] >= from && times[i] <= to; i += direction)
-        if (!isFiltered || this.accepts(times[i], values[i])) bucket.add(times[i], values[i]);
-      cursor.index = i;
-      if (i >= 0 && i < count) return;
+      const start = cursor.index;
+      const end = (cursor.index = direction === 1 ? samples.countBelow(to + 1) : samples.countBelow(from) - 1);
+      if (direction * (end - start) <= 0) return void (cursor.index = start);
+      if (!this.isFiltered) bucket.add(samples, start, end);
+      else {
+        for (let i = start; i !== end; i += direction)
+          if (this.accepts(samples.times[i], samples.values[i])) bucket.add(samples, i, i + 1);
+      }
+      if (end >= 0 && end < samples.count) return;
     }
   }
 

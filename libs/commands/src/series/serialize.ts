@@ -9,7 +9,7 @@ import { ByteStrings } from '#libs/protocol/rdb';
 import type { KeyCommands } from '../backup/key-commands.js';
 import type { Mutation, OrderedElements } from '../context/collections.js';
 import { optionWords } from './change-samples.js';
-import { ChunkEncoder, decodeChunk, readFloat, Samples, writeFloat } from './chunk-codec.js';
+import { ChunkEncoder, decoder, readFloat, Samples, writeFloat } from './chunk-codec.js';
 import {
   checkedSettings,
   decodeLabels,
@@ -108,6 +108,6 @@ function readDefinition(string: Uint8Array): [Settings, Labels] | undefined {
 
 function readSamples(string: Uint8Array): Samples {
   const samples = new Samples();
-  decodeChunk(string, 8, string.length - 8, readFloat(string, 0), samples);
+  decoder.read(string, 8, string.length - 8, readFloat(string, 0), samples);
   return samples;
 }

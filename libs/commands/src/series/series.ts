@@ -14,7 +14,7 @@
 import { ByteWriter, copyBytes } from '#libs/foundation/kernel';
 import { valueOfElement } from '../backup/key-commands.js';
 import type { Element, Mutation, OrderedElements } from '../context/collections.js';
-import { ChunkEncoder, decodeChunk, MAX_SAMPLE_BYTES, Samples } from './chunk-codec.js';
+import { ChunkEncoder, decoder, MAX_SAMPLE_BYTES, Samples } from './chunk-codec.js';
 import { decodeLabels, encodeLabels, type Labels, Settings } from './definition.js';
 
 const HEAD_KEY = Uint8Array.of(0);
@@ -107,7 +107,7 @@ export class Series {
       return 0;
     }
     const chunk = this.elements.at(rank)!;
-    decodeChunk(chunk.valueBuffer, chunk.valueOffset, chunk.valueLength, firstTimeOf(chunk), out);
+    decoder.read(chunk.valueBuffer, chunk.valueOffset, chunk.valueLength, firstTimeOf(chunk), out);
     return chunk.valueLength;
   }
 
