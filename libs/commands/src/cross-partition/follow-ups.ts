@@ -59,7 +59,7 @@ export function* followUp(
   return own;
 }
 
-function elementsOf(reply: Uint8Array): Uint8Array[] {
+export function elementsOf(reply: Uint8Array): Uint8Array[] {
   const reader = new ReplyReader();
   const elements: Uint8Array[] = [];
   for (reader.open(reply, 0, reply.length); reader.next();)

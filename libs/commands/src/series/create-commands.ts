@@ -12,7 +12,6 @@ import { WordReader } from './word-reader.js';
 
 const DEFINES = {
   ...WRITES_KEY,
-  arity: -2,
   flags: ['write', 'denyoom', 'fast'],
   complexity: 'O(N) where N is the number of labels.',
   arguments: [KEY, OPTIONS],
@@ -26,14 +25,12 @@ export const tsCreate = defineSeriesCommand({
     'Creates a time series. The options are RETENTION, ENCODING, CHUNK_SIZE, DUPLICATE_POLICY, IGNORE and LABELS.',
   differences:
     'ENCODING and CHUNK_SIZE are only reported: samples are always compressed, in chunks of up to 512 bytes.',
-  notifications: { stored: 'ts.create' },
   execute({ keyspace, reply, request }) {
     const options = parseOptions(new WordReader(request, 2));
     if (keyspace.writeCollection(1, SERIES_TYPE)?.count !== 0) throw tsdbError('key already exists');
     const mutation = beginChange(keyspace, 1);
     createSeries(mutation, options);
     if (keyspace.mutate(mutation)) reply.ok();
-    return 'done';
   },
 });
 
@@ -42,12 +39,11 @@ export const tsAlter = defineSeriesCommand({
   id: 2101,
   name: 'ts.alter',
   summary: 'Changes the given options of a time series. LABELS replaces all labels.',
-  notifications: { stored: 'ts.alter' },
   execute(context) {
     const { keyspace, reply, request } = context;
     const { settings, labels } = parseOptions(new WordReader(request, 2));
     const oldLabels = labelsOf(openSeries(context, 'write'));
-    if (settings.retentionMs !== undefined && !discardExpired(context)) return 'done';
+    if (settings.retentionMs !== undefined && !discardExpired(context)) return;
     const mutation = beginChange(keyspace, 1);
     Object.assign(series.settings, settings);
     series.putSettings(mutation);
@@ -55,7 +51,6 @@ export const tsAlter = defineSeriesCommand({
     if (mutation.edits !== undefined)
       writeEdit(mutation.edits, 'TS.ALTER', optionWords(series.settings, labels ?? oldLabels));
     if (keyspace.mutate(mutation)) reply.ok();
-    return 'done';
   },
 });
 

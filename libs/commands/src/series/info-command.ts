@@ -3,6 +3,7 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import { argumentIs, type Request } from '../arguments/request.js';
 import type { Collection } from '../context/collections.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { type Fields, writeFields } from '../module-types/info-fields.js';
 import { KEY } from '../table/argument-docs.js';
 import { Samples } from './chunk-codec.js';
 import type { Rule, Settings } from './definition.js';
@@ -19,14 +20,10 @@ import {
 import { FIRST_CHUNK, labelsOf, series } from './series.js';
 import { textAt } from './word-reader.js';
 
-/** A text is a simple string, and a function writes any other reply. */
-type Fields = Record<string, number | string | (() => void)>;
-
 export const tsInfo = defineSeriesCommand({
   ...READS_KEY,
   id: 2112,
   name: 'ts.info',
-  arity: -2,
   flags: ['readonly', 'fast'],
   order: AFTER_COMPACTIONS,
   readsOtherKeys: true,
@@ -41,7 +38,6 @@ export const tsInfo = defineSeriesCommand({
     const elements = openSeries(context, 'read');
     if (series.settings.partners.length > 0) return 'needs-transaction';
     writeInfo(context, elements, series.settings, context.request);
-    return 'done';
   },
 });
 
@@ -101,15 +97,5 @@ function writeRules(reply: ReplyWriter, rules: readonly Rule[]): void {
     reply.integer(bucketMs);
     reply.simple(aggregator.toUpperCase());
     reply.integer(alignment);
-  }
-}
-
-function writeFields(reply: ReplyWriter, fields: Fields): void {
-  reply.mapHeader(Object.keys(fields).length);
-  for (const [name, value] of Object.entries(fields)) {
-    reply.simple(name);
-    if (typeof value === 'function') value();
-    else if (typeof value === 'string') reply.simple(value);
-    else reply.integer(value);
   }
 }

@@ -1,5 +1,6 @@
 /** The commands that select series by their labels, in all partitions. query-parts.ts finishes their replies. */
 import { concatBytes, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { textOf } from '#libs/protocol/rdb';
 import { decodeReply, RespError, ReplyWriter } from '#libs/protocol/resp';
 import type { Collection } from '../context/collections.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -30,7 +31,6 @@ const READS = {
 } as const;
 const READS_RANGES = {
   ...READS,
-  arity: -5,
   complexity: `${CANDIDATES}, plus a TS.RANGE for each result.`,
   arguments: [...PERIOD, OPTIONS, FILTER],
 } as const;
@@ -39,7 +39,6 @@ export const tsMget = defineSeriesCommand({
   ...READS,
   id: 2113,
   name: 'ts.mget',
-  arity: -3,
   summary:
     'Returns the newest sample of each matching time series. The options are LATEST, WITHLABELS and SELECTED_LABELS.',
   complexity: `${CANDIDATES}.`,
@@ -65,7 +64,6 @@ export const tsQueryindex = defineSeriesCommand({
   ...SELECTS,
   id: 2116,
   name: 'ts.queryindex',
-  arity: -2,
   listsKeys: 'series-keys',
   summary: 'Returns the keys of the time series whose labels match all expressions.',
   complexity: `${CANDIDATES}.`,
@@ -79,7 +77,6 @@ export const tsQueryindex = defineSeriesCommand({
     reply.arrayHeader(1 + keys.length);
     reply.integer(reply.version);
     for (const key of keys) reply.bulkText(key);
-    return 'done';
   },
 });
 
@@ -94,7 +91,7 @@ function forEachMatch(
   });
 }
 
-function execute(context: StorageContext): Outcome {
+function execute(context: StorageContext): Outcome | void {
   const { reply, request } = context;
   const query = new Query(request);
   if (query.isLatest) return 'needs-transaction';
@@ -108,7 +105,6 @@ function execute(context: StorageContext): Outcome {
   });
   beginParts(reply, request, parts.length);
   for (const part of parts) writePart(reply, part);
-  return 'done';
 }
 
 function* readWithLatest(request: SpanningRequest): Steps {
@@ -116,7 +112,7 @@ function* readWithLatest(request: SpanningRequest): Steps {
   const keys = (yield request.stepsOnAll(['TS.QUERYINDEX', ...filter])).flatMap((reply) => {
     const found = decodeReply(reply);
     if (found instanceof RespError) throw new SeriesError(found.message);
-    return (found as Uint8Array[]).slice(1).map((key) => latin1Text(key, 0, key.length));
+    return (found as Uint8Array[]).slice(1).map(textOf);
   });
   const buckets = yield* readOpenBuckets(request, keys);
   const steps = keys.map((key, nth) => readStep(request, key, 'query', buckets[nth], ...request.words));

@@ -1,5 +1,6 @@
 /** The steps with which a form reads the series at both ends of a rule. HC.TSREAD answers them. */
-import { latin1Bytes, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
+import { latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
+import { textOf } from '#libs/protocol/rdb';
 import { decodeReply, RespError } from '#libs/protocol/resp';
 import type { SpanningRequest, Step, Steps } from '../cross-partition/cross-partition-form.js';
 import { Settings } from './definition.js';
@@ -16,10 +17,6 @@ export function readStep(request: SpanningRequest, key: string, ...words: (strin
   return request.otherStep(latin1Bytes(key), ['HC.TSREAD', latin1Bytes(key), ...words]);
 }
 
-export function keyAt({ words }: SpanningRequest, index: number): string {
-  return latin1Text(words[index], 0, words[index].length);
-}
-
 function* readSeries(request: SpanningRequest, keys: readonly string[]): Steps<(LinkedSeries | RespError)[]> {
   const replies = keys.length === 0 ? [] : yield keys.map((key) => readStep(request, key, 'settings'));
   return replies.map((reply, nth) => {
@@ -32,7 +29,7 @@ function* readSeries(request: SpanningRequest, keys: readonly string[]): Steps<(
 
 /** Reads a key argument, without the links that the other end no longer has. Throws SeriesError if it is no series. */
 export function* readLinked(request: SpanningRequest, keyIndex: number): Steps<LinkedSeries> {
-  const [own] = yield* readSeries(request, [keyAt(request, keyIndex)]);
+  const [own] = yield* readSeries(request, [textOf(request.words[keyIndex])]);
   if (own instanceof RespError) throw new SeriesError(own.message);
   const { key, settings } = own;
   const linked = new Set<string>();

@@ -3,7 +3,7 @@
  * the key, labels and rows of each series. The arrays are concatenated. The client's reply is built from them where its
  * rights are known, because a group does not show which keys it was computed from.
  */
-import { latin1Text } from '#libs/foundation/kernel';
+import { textOf } from '#libs/protocol/rdb';
 import { decodeReply, ReplyWriter, type RespVersion } from '#libs/protocol/resp';
 import { type Request, requestOfWords } from '../arguments/request.js';
 import { Bucket } from './aggregators.js';
@@ -140,8 +140,4 @@ function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
 
 function sorted(results: readonly Result[]): Result[] {
   return results.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-}
-
-function textOf(bytes: Uint8Array): string {
-  return latin1Text(bytes, 0, bytes.length);
 }

@@ -5,7 +5,7 @@ import type { SpanningRequest, Steps } from '../cross-partition/cross-partition-
 import { KEY } from '../table/argument-docs.js';
 import type { Outcome } from '../table/command.js';
 import type { Sample } from './aggregators.js';
-import { keyAt, readOpenBuckets, readStep } from './link-steps.js';
+import { readOpenBuckets, readStep } from './link-steps.js';
 import { asksLatest, Query } from './parse-query.js';
 import { readRange, type Rows, rowWidth } from './read-range.js';
 import {
@@ -18,6 +18,7 @@ import {
   writeRows,
 } from './series-command.js';
 import { series } from './series.js';
+import { textAt } from './word-reader.js';
 
 const READS = {
   ...READS_KEY,
@@ -28,7 +29,6 @@ const READS = {
 } as const;
 const READS_RANGE = {
   ...READS,
-  arity: -4,
   flags: ['readonly'],
   complexity: 'O(log N + K) for N chunks, and K samples in the period.',
   arguments: [KEY, ...PERIOD, OPTIONS],
@@ -38,7 +38,6 @@ export const tsGet = defineSeriesCommand({
   ...READS,
   id: 2109,
   name: 'ts.get',
-  arity: -2,
   flags: ['readonly', 'fast'],
   summary: 'Returns the newest sample of a time series. With LATEST, a compaction returns its open bucket.',
   complexity: 'O(1). LATEST reads the samples of the open bucket.',
@@ -61,16 +60,15 @@ export const tsRevrange = defineSeriesCommand({
   summary: 'Like TS.RANGE, with the newest sample first.',
 });
 
-function execute(context: StorageContext): Outcome {
+function execute(context: StorageContext): Outcome | void {
   const query = new Query(context.request);
   openSeries(context, 'read');
   if (query.isLatest && series.settings.source !== undefined) return 'needs-transaction';
   writeRange(context.reply, query);
-  return 'done';
 }
 
 function* readWithLatest(request: SpanningRequest): Steps {
-  const key = keyAt(request, 1);
+  const key = textAt(request.request, 1);
   const [bucket] = yield* readOpenBuckets(request, [key]);
   return (yield [readStep(request, key, 'query', bucket, ...request.words)])[0];
 }

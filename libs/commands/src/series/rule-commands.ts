@@ -1,7 +1,7 @@
 /** The commands that create and delete compaction rules. They always run as forms, because they check other keys' links. */
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { isErrorReply, type SpanningRequest, type Steps } from '../cross-partition/cross-partition-form.js';
-import { KEY } from '../table/argument-docs.js';
+import { argumentsOf } from '../module-types/row-arguments.js';
 import { WHOLE_CONNECTION } from '../table/command-order.js';
 import { TWO_KEYS } from '../table/command-row.js';
 import { MAX_RULES } from './definition.js';
@@ -11,13 +11,11 @@ import { defineSeriesCommand, WRITES_KEY } from './series-command.js';
 import { tsdbError } from './series-type.js';
 import { WordReader } from './word-reader.js';
 
-const KEYS = [
-  { ...KEY, name: 'sourceKey' },
-  { ...KEY, name: 'destKey' },
-];
+const KEYS = argumentsOf('key', 'sourceKey', 'destKey');
 const CHANGES_RULE = {
   ...WRITES_KEY,
   keys: TWO_KEYS,
+  flags: ['write', 'fast'],
   order: WHOLE_CONNECTION,
   readsOtherKeys: true,
   complexity: 'O(N) where N is the number of rules of the source.',
@@ -28,8 +26,6 @@ export const tsCreaterule = defineSeriesCommand({
   ...CHANGES_RULE,
   id: 2107,
   name: 'ts.createrule',
-  arity: -6,
-  flags: ['write', 'fast'],
   summary: 'Makes a time series store the aggregated buckets of another one.',
   differences: 'The keys may be in any partitions.',
   arguments: [
@@ -38,7 +34,6 @@ export const tsCreaterule = defineSeriesCommand({
     { name: 'bucketDuration', type: 'integer' },
     { name: 'alignTimestamp', type: 'integer', optional: true },
   ],
-  notifications: { stored: 'ts.createrule' },
   *crossPartition(request) {
     const words = new WordReader(request.request, 3);
     if (words.keyword() !== 'aggregation') throw tsdbError("Couldn't parse AGGREGATION");
@@ -64,11 +59,8 @@ export const tsDeleterule = defineSeriesCommand({
   ...CHANGES_RULE,
   id: 2108,
   name: 'ts.deleterule',
-  arity: 3,
-  flags: ['write', 'fast'],
   summary: 'Removes a compaction rule. The destination keeps its samples.',
   arguments: KEYS,
-  notifications: { stored: 'ts.deleterule' },
   *crossPartition(request) {
     const [source, target] = [yield* readLinked(request, 1), yield* readLinked(request, 2)];
     if (target.settings.source !== source.key) throw tsdbError('compaction rule does not exist');

@@ -1,13 +1,13 @@
 /** The commands that add and remove samples. */
 import { latin1Text } from '#libs/foundation/kernel';
-import { parseDouble, ReplyReader, ReplyWriter } from '#libs/protocol/resp';
+import { parseDouble, ReplyWriter } from '#libs/protocol/resp';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, type Request } from '../arguments/request.js';
 import type { Words } from '../blocking/blocking-form.js';
 import type { Mutation } from '../context/collections.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { isErrorReply, type SpanningRequest, type Steps } from '../cross-partition/cross-partition-form.js';
-import { beginFollowUps } from '../cross-partition/follow-ups.js';
+import { beginFollowUps, elementsOf } from '../cross-partition/follow-ups.js';
 import { wrongArityText } from '../table/command-errors.js';
 import { KEY } from '../table/argument-docs.js';
 import { type ArgumentDoc, keyRange } from '../table/command-row.js';
@@ -41,12 +41,10 @@ export const tsAdd = defineSeriesCommand({
   ...ADDS,
   id: 2102,
   name: 'ts.add',
-  arity: -4,
   summary: 'Adds a sample to a time series. A missing series is created with the options of TS.CREATE.',
   complexity: PER_SAMPLE,
   differences: 'Timestamps are below 2^53 - 1.',
   arguments: [...SAMPLE, OPTIONS],
-  notifications: { stored: 'ts.add' },
   execute(context) {
     const value = valueAt(context.request, 3);
     const time = timeAt(context, 2);
@@ -59,7 +57,6 @@ export const tsMadd: StorageCommand = defineSeriesCommand({
   ...ADDS,
   id: 2103,
   name: 'ts.madd',
-  arity: -4,
   keys: keyRange(1, -1, 3),
   crossPartition: addAcross,
   summary: 'Adds samples to existing time series, and returns a timestamp or an error for each.',
@@ -76,13 +73,11 @@ export const tsDel = defineSeriesCommand({
   ...WRITES_KEY,
   id: 2106,
   name: 'ts.del',
-  arity: 4,
   flags: ['write'],
   followsUp: true,
   summary: 'Removes the samples of a time series between two timestamps, and returns their number.',
   complexity: 'O(N) where N is the number of removed samples.',
   arguments: [KEY, ...PERIOD],
-  notifications: { stored: 'ts.del' },
   execute(context) {
     const { keyspace, reply, request } = context;
     const [from, to] = parsePeriod(new WordReader(request, 2));
@@ -94,16 +89,15 @@ export const tsDel = defineSeriesCommand({
       );
     }
     const removal = removalOf(from, to);
-    if (removal === undefined) return (reply.integer(0), 'done');
+    if (removal === undefined) return reply.integer(0);
     if (hasRules && !context.isInTransaction) return 'needs-transaction';
-    if (to >= series.lastTime && !discardExpired(context)) return 'done';
+    if (to >= series.lastTime && !discardExpired(context)) return;
     const mutation = beginChange(keyspace, 1);
     const count = removeSamples(mutation, removal);
     mutation.assumeNoGrowth();
-    if (!keyspace.mutate(mutation)) return 'done';
+    if (!keyspace.mutate(mutation)) return;
     if (hasRules) beginFollowUps(reply, compactionsAfter(context, 1, removal));
     reply.integer(count);
-    return 'done';
   },
 });
 
@@ -112,11 +106,9 @@ function defineIncrement(id: number, name: string, sign: 1 | -1): StorageCommand
     ...ADDS,
     id,
     name,
-    arity: -3,
     summary: `${sign === 1 ? 'Adds to' : 'Subtracts from'} the newest value of a time series, and stores the result at the current time or at TIMESTAMP.`,
     complexity: PER_SAMPLE,
     arguments: [KEY, { name: 'value', type: 'double' }, OPTIONS],
-    notifications: { stored: name },
     execute(context) {
       const change = sign * valueAt(context.request, 2, 'invalid increase/decrease value');
       const options = optionsFrom(context.request, 3);
@@ -143,16 +135,21 @@ function openOrCreate({ keyspace }: StorageContext, options: SeriesOptions): Mut
   return mutation;
 }
 
-function addOne(context: StorageContext, mutation: Mutation, time: number, value: number, given?: Policy): Outcome {
+function addOne(
+  context: StorageContext,
+  mutation: Mutation,
+  time: number,
+  value: number,
+  given?: Policy,
+): Outcome | void {
   const { reply } = context;
   const policy = given ?? series.settings.policy;
-  if (isIgnored(time, value, policy)) return (reply.integer(series.lastTime), 'done');
+  if (isIgnored(time, value, policy)) return reply.integer(series.lastTime);
   if (!context.isInTransaction && reachesDestination(time)) return 'needs-transaction';
   const followUps = store(context, 1, mutation, time, value, policy);
-  if (followUps === undefined) return 'done';
+  if (followUps === undefined) return;
   beginFollowUps(reply, followUps);
   reply.integer(time);
-  return 'done';
 }
 
 /** Returns the follow-ups, or undefined if the keyspace has refused the change. */
@@ -170,7 +167,7 @@ function store(
   return change === undefined ? NO_FOLLOW_UPS : compactionsAfter(context, keyIndex, change);
 }
 
-function addMany(context: StorageContext): Outcome {
+function addMany(context: StorageContext): Outcome | void {
   const { keyspace, reply, request } = context;
   if (request.count % 3 !== 1) throw new SeriesError(wrongArityText(tsMadd));
   if (!context.isInTransaction && anyReachesDestination(context)) return 'needs-transaction';
@@ -189,7 +186,7 @@ function addMany(context: StorageContext): Outcome {
         continue;
       }
       const more = store(context, index, beginChange(keyspace, index), time, value, policy);
-      if (more === undefined && (!hasChanged || reply.length === replyAt)) return 'done';
+      if (more === undefined && (!hasChanged || reply.length === replyAt)) return;
       // Earlier samples have been stored, so the keyspace's error is only this sample's.
       results.push(more === undefined ? latin1Text(reply.buffer, replyAt + 1, reply.length - replyAt - 3) : time);
       reply.truncate(replyAt);
@@ -205,7 +202,6 @@ function addMany(context: StorageContext): Outcome {
     if (typeof result === 'string') reply.error(result);
     else reply.integer(result);
   }
-  return 'done';
 }
 
 function anyReachesDestination(context: StorageContext): boolean {
@@ -231,14 +227,9 @@ function* addAcross(request: SpanningRequest): Steps {
     request.step(group[0], [words[0], ...group.flatMap((index) => words.slice(index, index + 3))]),
   );
   const results = new Map<number, Uint8Array>();
-  const reader = new ReplyReader();
   replies.forEach((reply, nth) => {
-    reader.open(reply, 0, reply.length);
-    for (const index of groups[nth]) {
-      reader.next();
-      const { elementOffset: at, elementLength: length } = reader;
-      results.set(index, isErrorReply(reply) ? reply : reply.subarray(at, at + length));
-    }
+    const own = isErrorReply(reply) ? [] : elementsOf(reply);
+    groups[nth].forEach((index, i) => results.set(index, own[i] ?? reply));
   });
   const out = new ReplyWriter();
   out.arrayHeader(keys.length);

@@ -6,10 +6,11 @@ import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { type CrossPartitionForm, errorReply } from '../cross-partition/cross-partition-form.js';
 import { defineModuleCommand } from '../module-types/module-type.js';
+import { argumentsOf, arityOf } from '../module-types/row-arguments.js';
 import { KEY } from '../table/argument-docs.js';
 import type { CommandOrder } from '../table/command-order.js';
 import { type ArgumentDoc, ONE_KEY } from '../table/command-row.js';
-import type { StorageCommand } from '../table/command.js';
+import type { Outcome, StorageCommand } from '../table/command.js';
 import { NO_KEY, SERIES_IDENTITY, SERIES_TYPE, SeriesError, WRONG_TYPE } from './series-type.js';
 import { series } from './series.js';
 
@@ -20,30 +21,36 @@ export const AFTER_COMPACTIONS: CommandOrder = {
 };
 
 export const OPTIONS: ArgumentDoc = { name: 'option', type: 'string', optional: true, multiple: true };
-export const PERIOD: readonly ArgumentDoc[] = [
-  { name: 'fromTimestamp', type: 'string' },
-  { name: 'toTimestamp', type: 'string' },
-];
+export const PERIOD: readonly ArgumentDoc[] = argumentsOf('string', 'fromTimestamp', 'toTimestamp');
 
 export const READS_KEY = { route: 'key', keys: ONE_KEY, keyAccess: [['RO', 'access']], arguments: [KEY] } as const;
 export const WRITES_KEY = { route: 'key', keys: ONE_KEY, keyAccess: [['RW', 'access', 'update']] } as const;
 
-type WithoutSince<Row> = Row extends unknown ? Omit<Row, 'since'> : never;
+type ModuleRow = Parameters<typeof defineModuleCommand>[1];
 
-/** The row's handler and form may throw SeriesError. */
-export function defineSeriesCommand(row: WithoutSince<Parameters<typeof defineModuleCommand>[1]>): StorageCommand {
+type SeriesRow = Omit<ModuleRow, 'since' | 'arity' | 'execute'> & {
+  /** By default, the arity follows from the arguments. */
+  readonly arity?: number;
+  /** Returns nothing if it is done. */
+  execute(context: StorageContext): Outcome | void;
+};
+
+/** The row's handler and form may throw SeriesError. By default, a write's notification has the name of its command. */
+export function defineSeriesCommand(row: SeriesRow): StorageCommand {
   return defineModuleCommand(SERIES_IDENTITY, {
+    arity: arityOf(row.arguments),
+    ...(row.flags[0] === 'write' && { notifications: { stored: row.name } }),
     ...row,
     since: row.name.startsWith('hc.') ? 'hypercache' : '8.0.0',
     ...(row.crossPartition && { crossPartition: replyingErrors(row.crossPartition) }),
     execute(context) {
       try {
-        return row.execute(context);
+        return row.execute(context) ?? 'done';
       } catch (error) {
         return failWith(context, messageOf(error));
       }
     },
-  });
+  } as ModuleRow);
 }
 
 function replyingErrors(form: CrossPartitionForm): CrossPartitionForm {

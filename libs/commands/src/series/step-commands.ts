@@ -29,7 +29,6 @@ export const hcTsread = defineSeriesCommand({
   ...READS_KEY,
   id: 2117,
   name: 'hc.tsread',
-  arity: -3,
   flags: ['readonly', 'admin', 'noscript'],
   summary: 'Reads one end of a compaction rule. The TS commands use this command.',
   complexity: 'As for the TS command.',
@@ -53,7 +52,6 @@ export const hcTsread = defineSeriesCommand({
       if (query.hasKey) writeRange(reply, query, latest);
       else writePart(reply, { key: textAt(request, 1), labels: labelBytesOf(elements), rows: rowsOf(query, latest) });
     } else return fail(context, 'SYNTAX');
-    return 'done';
   },
 });
 
@@ -96,11 +94,10 @@ export const hcTswrite = defineSeriesCommand({
     if (task === 'compact')
       beginFollowUps(reply, [['HC.TSWRITE', argumentBytes(request, 3), 'relink', argumentBytes(request, 1)]]);
     reply.ok();
-    return 'done';
   },
 });
 
-function replaceSettings(context: StorageContext): Outcome {
+function replaceSettings(context: StorageContext): Outcome | void {
   const { keyspace, request } = context;
   const [settings, event] = [checkedSettings(argumentBytes(request, 3)), argumentText(request, 4)];
   if (settings === undefined || !RULE_EVENT.test(event)) return fail(context, 'SYNTAX');
@@ -111,7 +108,7 @@ function replaceSettings(context: StorageContext): Outcome {
 }
 
 /** Gives a partner its new name, or removes the link if there is none. */
-function relink(context: StorageContext, partner: string): Outcome {
+function relink(context: StorageContext, partner: string): void {
   const { keyspace, request } = context;
   const { settings } = series;
   const name = request.count > 4 ? textAt(request, 4) : undefined;
@@ -127,14 +124,13 @@ function relink(context: StorageContext, partner: string): Outcome {
   return storeSettings(context, mutation);
 }
 
-function storeSettings({ keyspace, reply }: StorageContext, mutation: Mutation): Outcome {
+function storeSettings({ keyspace, reply }: StorageContext, mutation: Mutation): void {
   series.putSettings(mutation);
   if (keyspace.mutate(mutation)) reply.ok();
-  return 'done';
 }
 
 /** Applies the edits of compaction.ts. */
-function compact(context: StorageContext): Outcome {
+function compact(context: StorageContext): void {
   const { keyspace, reply, request } = context;
   for (let index = 4; index + 2 < request.count; index += 3) {
     const words = new WordReader(request, index);
@@ -143,12 +139,11 @@ function compact(context: StorageContext): Outcome {
     openSeries(context, 'write');
     const removal = hasValue ? undefined : removalOf(from, to);
     if (hasValue ? from < series.retainedTime || from >= MAX_TIME : removal === undefined) continue;
-    if (!hasValue && to >= series.lastTime && !discardExpired(context)) return 'done';
+    if (!hasValue && to >= series.lastTime && !discardExpired(context)) return;
     const mutation = beginChange(keyspace, 1);
     if (removal === undefined) addSample(mutation, from, valueAt(request, index + 2), 'last');
     else removeSamples(mutation, removal);
-    if (!keyspace.mutate(mutation)) return 'done';
+    if (!keyspace.mutate(mutation)) return;
   }
   reply.ok();
-  return 'done';
 }

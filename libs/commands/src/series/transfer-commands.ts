@@ -15,7 +15,6 @@ export const hcTsdump = defineSeriesCommand({
   ...READS_KEY,
   id: 2119,
   name: 'hc.tsdump',
-  arity: 3,
   flags: ['readonly'],
   summary: 'Returns the next cursor and a piece of a time series for HC.TSLOAD. Cursor 0 starts and ends the scan.',
   complexity: COMPLEXITY,
@@ -30,7 +29,6 @@ export const hcTsdump = defineSeriesCommand({
     reply.arrayHeader(2);
     reply.integer(next);
     reply.bulk(string);
-    return 'done';
   },
 });
 
@@ -38,7 +36,6 @@ export const hcTsload = defineSeriesCommand({
   ...WRITES_KEY,
   id: 2120,
   name: 'hc.tsload',
-  arity: 4,
   flags: ['write', 'denyoom'],
   summary: 'Stores a piece that HC.TSDUMP returned. Piece number 1 replaces the key.',
   complexity: COMPLEXITY,
@@ -53,6 +50,5 @@ export const hcTsload = defineSeriesCommand({
     if (!(isFirst ? loadDefinition : loadSamples)(argumentBytes(request, 3), mutation))
       return failWith(context, BAD_FORMAT);
     if (keyspace.mutate(mutation)) reply.ok();
-    return 'done';
   },
 });

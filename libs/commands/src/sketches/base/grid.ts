@@ -6,18 +6,27 @@
  * less often than the 2^-rows that a count-min sketch promises. With more rows or fewer columns per page, it would not.
  */
 import type { Request } from '../../arguments/request.js';
+import { ITEM } from '../../bloom/bloom-type.js';
 import { ItemHash } from '../../bloom/item-hash.js';
+import type { ArgumentDoc } from '../../table/command-row.js';
 import { MAX_PAGES, Sketch } from './sketch.js';
 
 const COLUMN_BITS = 3;
 const COLUMNS = 2 ** COLUMN_BITS;
 const MAX_BAND_ROWS = 5;
 /** Enough for any probability that a double can express. It bounds the work per item. */
-export const MAX_DEPTH = 2048;
+const MAX_DEPTH = 2048;
 
 /** The first fields of the header. */
 export const WIDTH = 0;
 export const DEPTH = 1;
+
+/** What the rows of both types' commands share. */
+export const PER_ITEM = 'O(D log N) per item, for a depth of D and N pages.';
+export const INCREMENTS: readonly ArgumentDoc[] = [
+  { name: 'items', type: 'block', multiple: true, arguments: [ITEM, { name: 'increment', type: 'integer' }] },
+];
+export const GRID_DIFFERENCES = `The sketch takes its memory as items are added. Its depth is at most ${MAX_DEPTH}.`;
 
 /** Whether a grid can have this size. Both numbers must be positive integers. */
 export function fitsGrid(width: number, depth: number): boolean {

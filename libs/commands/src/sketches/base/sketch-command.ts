@@ -1,11 +1,13 @@
 /** Defines the commands of sketches. It opens the key, runs the handler, and stores all of its changes or none. */
 import { errorText } from '#libs/foundation/kernel';
-import { parseDouble, type ReplyWriter } from '#libs/protocol/resp';
+import { parseDouble } from '#libs/protocol/resp';
 import type { Request } from '../../arguments/request.js';
+import { ITEMS } from '../../bloom/bloom-type.js';
 import { failWith } from '../../context/replies.js';
 import { KEEP_TTL, type StorageContext } from '../../context/storage-context.js';
 import { storingIn } from '../../cross-partition/import-keys.js';
 import { defineModuleCommand, type ModuleIdentity } from '../../module-types/module-type.js';
+import { argumentsOf, arityOf } from '../../module-types/row-arguments.js';
 import { KEY, KEYS } from '../../table/argument-docs.js';
 import { wrongArityText } from '../../table/command-errors.js';
 import { numkeysArgument } from '../../table/command-keys.js';
@@ -28,10 +30,15 @@ export interface SketchKind extends ModuleIdentity {
   readonly sketch: Sketch;
   /** The error of most commands for a missing key. */
   readonly notFound: string;
+  /** The reply of TYPE, and the name in a serialized value. */
+  readonly typeName: string;
+  readonly name: string;
+  /** For a type whose values can exceed one payload: the prefix, first id and origin of SCANDUMP and LOADCHUNK. */
+  readonly chunks?: { readonly prefix: string; readonly firstId: number; readonly since: string };
 }
 
 /** Replies, and changes the open sketch. Returns the text of an error to discard both. */
-export type Handler = (context: StorageContext) => string | void;
+export type Handler = (context: StorageContext, kind: SketchKind) => string | void;
 
 const EFFECTS = {
   read: { flags: ['readonly'], access: ['RO', 'access'] },
@@ -43,11 +50,9 @@ const EFFECTS = {
   merge: { flags: ['write', 'denyoom', 'movablekeys'], access: ['RW', 'access', 'update'] },
 } as const;
 const SOURCE_ACCESS: readonly KeyAccess[] = ['RO', 'access'];
+const SOURCES = [...argumentsOf('integer', 'numkeys'), { ...KEYS, name: 'source', keySpec: 1 }];
 
-export interface SketchRow extends Pick<
-  CommandRow,
-  'id' | 'name' | 'arity' | 'summary' | 'complexity' | 'differences'
-> {
+export interface SketchRow extends Pick<CommandRow, 'id' | 'name' | 'summary' | 'complexity' | 'differences'> {
   readonly effect: keyof typeof EFFECTS;
   readonly isFast?: true;
   /** The arguments after the keys. */
@@ -58,6 +63,26 @@ export interface SketchRow extends Pick<
   readonly run: Handler;
 }
 
+/** The fields of a command that creates a sketch. */
+export const CREATES = { effect: 'create', isFast: true, complexity: 'O(1)' } as const;
+/** The fields of a command that reads only the header. */
+export const OF_HEADER = { effect: 'read', isFast: true, complexity: 'O(1)' } as const;
+
+/** The fields of a command that replies with one element for each item. */
+export function perItem(
+  effect: SketchRow['effect'],
+  replyTo: (context: StorageContext, index: number) => string | void,
+): Pick<SketchRow, 'effect' | 'arguments' | 'run'> {
+  function run(context: StorageContext): string | void {
+    context.reply.arrayHeader(context.request.count - 2);
+    for (let index = 2; index < context.request.count; index++) {
+      const error = replyTo(context, index);
+      if (typeof error === 'string') return error;
+    }
+  }
+  return { effect, arguments: [ITEMS], run };
+}
+
 /** A write's keyspace notification has the name of its command. */
 export function defineSketchCommand(kind: SketchKind, row: SketchRow): StorageCommand {
   const { effect, isFast, run, refuses = { missing: kind.notFound, otherType: WRONG_TYPE }, ...fields } = row;
@@ -66,12 +91,9 @@ export function defineSketchCommand(kind: SketchKind, row: SketchRow): StorageCo
   const isWrite = effect !== 'read';
   const isMerge = effect === 'merge';
   const speed = isFast ? (['fast'] as const) : [];
-  const sources = isMerge
-    ? ([
-        { name: 'numkeys', type: 'integer' },
-        { ...KEYS, name: 'source', keySpec: 1 },
-      ] as const)
-    : [];
+  const docs = [KEY, ...(isMerge ? SOURCES : []), ...(row.arguments ?? [])];
+
+  const runOnKind = (context: StorageContext): string | void => run(context, kind);
 
   function execute(context: StorageContext): Outcome {
     const { keyspace, reply } = context;
@@ -81,7 +103,7 @@ export function defineSketchCommand(kind: SketchKind, row: SketchRow): StorageCo
     if (refusal !== undefined) return failWith(context, refusal);
     sketch.open(elements, isWrite);
     const replyAt = reply.length;
-    const error = withinBounds(run, context);
+    const error = withinBounds(runOnKind, context);
     if (error !== undefined) {
       reply.length = replyAt;
       return failWith(context, error === WRONG_ARITY ? wrongArityText(command) : error);
@@ -104,7 +126,8 @@ export function defineSketchCommand(kind: SketchKind, row: SketchRow): StorageCo
     keys: isMerge ? countedKeys(2, ONE_KEY) : ONE_KEY,
     keyAccess: isMerge ? [access, SOURCE_ACCESS] : [access],
     ...(isMerge && { crossPartition: storingIn(1) }),
-    arguments: [KEY, ...sources, ...(row.arguments ?? [])],
+    arity: arityOf(docs),
+    arguments: docs,
     execute,
   });
   return command;
@@ -142,19 +165,4 @@ export function forEachSource(
 /** Returns NaN for an argument that is not a number. */
 export function doubleArgument({ buffer, offsets, lengths }: Request, index: number): number {
   return parseDouble(buffer, offsets[index], lengths[index]) ?? NaN;
-}
-
-/** Replies to an INFO command. Only a field that `doubles` names may be a fraction. */
-export function replyFields(
-  reply: ReplyWriter,
-  integers: Record<string, number>,
-  doubles: Record<string, number> = {},
-): void {
-  const fields = Object.entries({ ...integers, ...doubles });
-  reply.mapHeader(fields.length);
-  for (const [name, value] of fields) {
-    reply.simple(name);
-    if (name in doubles) reply.score(value);
-    else reply.integer(value);
-  }
 }

@@ -27,23 +27,15 @@ const BAD_POSITION = 'Invalid position';
 const BAD_PAYLOAD = 'ERR Bad data format';
 const ITERATOR: ArgumentDoc = { name: 'iterator', type: 'integer' };
 
-export interface SketchModuleOptions {
-  /** The reply of TYPE, and the name in a serialized value. */
-  readonly typeName: string;
-  readonly name: string;
-  readonly rows: readonly SketchRow[];
-  /** For a type whose values can exceed one payload: the prefix, first id and origin of SCANDUMP and LOADCHUNK. */
-  readonly chunks?: { readonly prefix: string; readonly firstId: number; readonly since: string };
-}
-
 /** Builds a type's row of the registry. */
-export function sketchModule(kind: SketchKind, { typeName, name, rows, chunks }: SketchModuleOptions): ModuleType {
-  const { sketch, notFound: _, ...identity } = kind;
+export function sketchModule(rows: readonly SketchRow[], own: Omit<SketchKind, 'feature'>): ModuleType {
+  const kind: SketchKind = { ...own, feature: 'sketches' };
+  const { sketch, notFound: _, typeName, name, chunks, ...identity } = kind;
   const prefix = chunks?.prefix.toUpperCase();
   return {
     ...identity,
     module: { name: 'bf', version: 80_000 },
-    commands: [...rows, ...(chunks ? chunkRows(kind, chunks) : [])].map((row) => defineSketchCommand(kind, row)),
+    commands: [...rows, ...(chunks ? chunkRows(chunks) : [])].map((row) => defineSketchCommand(kind, row)),
     format: {
       typeName,
       name,
@@ -67,7 +59,7 @@ export function sketchModule(kind: SketchKind, { typeName, name, rows, chunks }:
   };
 }
 
-function chunkRows(kind: SketchKind, { prefix, firstId, since }: Required<SketchModuleOptions>['chunks']): SketchRow[] {
+function chunkRows({ prefix, firstId, since }: Required<SketchKind>['chunks']): SketchRow[] {
   const shared = {
     since,
     complexity: 'O(N) where N is the size of the chunk.',
@@ -78,27 +70,25 @@ function chunkRows(kind: SketchKind, { prefix, firstId, since }: Required<Sketch
       ...shared,
       id: firstId,
       name: `${prefix}.scandump`,
-      arity: 3,
       effect: 'read',
       summary: `Returns a chunk for ${prefix.toUpperCase()}.LOADCHUNK. Iterator 0 starts and ends the scan.`,
       arguments: [ITERATOR],
-      run: (context) => scanDump(kind, context),
+      run: scanDump,
     },
     {
       ...shared,
       id: firstId + 1,
       name: `${prefix}.loadchunk`,
-      arity: 4,
       effect: 'update',
       refuses: { otherType: WRONG_TYPE },
       summary: `Stores a chunk that ${prefix.toUpperCase()}.SCANDUMP returned. The first chunk replaces the value.`,
       arguments: [ITERATOR, { name: 'data', type: 'string' }],
-      run: (context) => loadChunk(kind, context),
+      run: loadChunk,
     },
   ];
 }
 
-function scanDump(kind: SketchKind, { reply, request }: StorageContext): string | void {
+function scanDump({ reply, request }: StorageContext, kind: SketchKind): string | void {
   const cursor = integerArgument(request, 2) ?? -1;
   if (cursor < 0) return BAD_POSITION;
   const out = new ByteWriter();
@@ -110,7 +100,7 @@ function scanDump(kind: SketchKind, { reply, request }: StorageContext): string 
 }
 
 /** A chunk states its own position, so the iterator is only validated. */
-function loadChunk(kind: SketchKind, { reply, request }: StorageContext): string | void {
+function loadChunk({ reply, request }: StorageContext, kind: SketchKind): string | void {
   const iterator = integerArgument(request, 2) ?? 0;
   if (iterator <= 0) return BAD_POSITION;
   if (iterator > 1 && !kind.sketch.exists) return kind.notFound;

@@ -222,6 +222,17 @@ export function appendZeros(out: ByteWriter, length: number): number {
   return at;
 }
 
+/** Returns the first index for which a monotonic condition holds, or `length`. */
+export function firstWhere(length: number, holds: (index: number) => boolean): number {
+  let low = 0;
+  for (let high = length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (holds(middle)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
 function isZero(buffer: Uint8Array, offset: number, length: number): boolean {
   for (let at = offset; at < offset + length; at++) if (buffer[at] !== 0) return false;
   return true;

@@ -1,15 +1,18 @@
 /** The CMS commands, with the errors of Redis. */
 import { integerArgument } from '../../arguments/number-arguments.js';
 import { argumentIs } from '../../arguments/request.js';
-import { ITEM, ITEMS } from '../../bloom/bloom-type.js';
 import type { StorageContext } from '../../context/storage-context.js';
+import { writeFields } from '../../module-types/info-fields.js';
 import { type ModuleType, moduleTypeCode } from '../../module-types/module-type.js';
+import { argumentsOf } from '../../module-types/row-arguments.js';
 import { word } from '../../table/argument-docs.js';
-import { DEPTH, fitsGrid, MAX_DEPTH, WIDTH } from '../base/grid.js';
+import { DEPTH, fitsGrid, GRID_DIFFERENCES, INCREMENTS, PER_ITEM, WIDTH } from '../base/grid.js';
 import {
+  CREATES,
   doubleArgument,
   forEachSource,
-  replyFields,
+  OF_HEADER,
+  perItem,
   type SketchKind,
   type SketchRow,
   WRONG_ARITY,
@@ -19,48 +22,26 @@ import { CountMinSketch, MAX_COUNTER, TOTAL, WeightedSum } from './count-min-ske
 
 const sketch = new CountMinSketch();
 const source = new CountMinSketch();
-const KIND: SketchKind = {
-  type: moduleTypeCode(9),
-  category: 'cms',
-  feature: 'sketches',
-  sketch,
-  notFound: 'CMS: key does not exist',
-};
-
 const EXISTS = 'CMS: key already exists';
-const PER_ITEM = 'O(D log N) per item, for a depth of D and N pages.';
 const WEIGHTS = { name: 'weight', type: 'integer', multiple: true } as const;
-const CREATES = {
-  arity: 4,
-  effect: 'create',
-  isFast: true,
-  refuses: { existing: EXISTS, otherType: EXISTS },
-  complexity: 'O(1)',
-  differences: `The sketch takes its memory as items are added. Its depth is at most ${MAX_DEPTH}.`,
-} as const;
+const INITS = { ...CREATES, refuses: { existing: EXISTS, otherType: EXISTS }, differences: GRID_DIFFERENCES };
 
 const ROWS: SketchRow[] = [
   {
-    ...CREATES,
+    ...INITS,
     id: 2220,
     name: 'cms.initbydim',
     summary: 'Creates a count-min sketch with a number of counters per row, and a number of rows.',
-    arguments: [
-      { name: 'width', type: 'integer' },
-      { name: 'depth', type: 'integer' },
-    ],
+    arguments: argumentsOf('integer', 'width', 'depth'),
     run: (context) =>
       create(context, integerArgument(context.request, 2) ?? 0, integerArgument(context.request, 3) ?? 0),
   },
   {
-    ...CREATES,
+    ...INITS,
     id: 2221,
     name: 'cms.initbyprob',
     summary: 'Creates a count-min sketch whose estimates exceed an error, as a share of the total, with a probability.',
-    arguments: [
-      { name: 'error', type: 'double' },
-      { name: 'probability', type: 'double' },
-    ],
+    arguments: argumentsOf('double', 'error', 'probability'),
     run(context) {
       const [error, probability] = [doubleArgument(context.request, 2), doubleArgument(context.request, 3)];
       if (!(error > 0 && error < 1)) return 'CMS: invalid overestimation value';
@@ -71,32 +52,22 @@ const ROWS: SketchRow[] = [
   {
     id: 2222,
     name: 'cms.incrby',
-    arity: -4,
     effect: 'update',
     summary: 'Increases the counts of items in a count-min sketch, and returns their estimates.',
     complexity: PER_ITEM,
-    arguments: [
-      { name: 'items', type: 'block', multiple: true, arguments: [ITEM, { name: 'increment', type: 'integer' }] },
-    ],
+    arguments: INCREMENTS,
     run: incrementItems,
   },
   {
     id: 2223,
     name: 'cms.query',
-    arity: -3,
-    effect: 'read',
     summary: 'Estimates the counts of items in a count-min sketch. An estimate is never too low.',
     complexity: PER_ITEM,
-    arguments: [ITEMS],
-    run({ reply, request }) {
-      reply.arrayHeader(request.count - 2);
-      for (let index = 2; index < request.count; index++) reply.integer(sketch.increment(request, index, 0));
-    },
+    ...perItem('read', ({ reply, request }, index) => reply.integer(sketch.increment(request, index, 0))),
   },
   {
     id: 2224,
     name: 'cms.merge',
-    arity: -4,
     effect: 'merge',
     summary: 'Replaces a count-min sketch with the weighted sum of sketches of the same width and depth.',
     complexity: 'O(N) where N is the size of the sources.',
@@ -105,22 +76,22 @@ const ROWS: SketchRow[] = [
     run: merge,
   },
   {
+    ...OF_HEADER,
     id: 2225,
     name: 'cms.info',
-    arity: 2,
-    effect: 'read',
-    isFast: true,
     summary: 'Returns the width, depth and total count of a count-min sketch.',
-    complexity: 'O(1)',
     run: ({ reply }) =>
-      replyFields(reply, { width: sketch.get(WIDTH), depth: sketch.get(DEPTH), count: sketch.get(TOTAL) }),
+      writeFields(reply, { width: sketch.get(WIDTH), depth: sketch.get(DEPTH), count: sketch.get(TOTAL) }),
   },
 ];
 
-export const COUNT_MIN_MODULE: ModuleType = sketchModule(KIND, {
+export const COUNT_MIN_MODULE: ModuleType = sketchModule(ROWS, {
+  type: moduleTypeCode(9),
+  category: 'cms',
+  sketch,
+  notFound: 'CMS: key does not exist',
   typeName: 'CMSk-TYPE',
   name: 'HCcms----',
-  rows: ROWS,
   chunks: { prefix: 'cms', firstId: 2226, since: 'hypercache' },
 });
 
@@ -146,7 +117,7 @@ function incrementItems({ reply, request }: StorageContext): string | void {
   }
 }
 
-function merge(context: StorageContext): string | void {
+function merge(context: StorageContext, kind: SketchKind): string | void {
   const { reply, request } = context;
   const count = integerArgument(request, 2);
   if (count === undefined) return 'CMS: invalid numkeys';
@@ -155,7 +126,7 @@ function merge(context: StorageContext): string | void {
   if (hasWeights && request.count !== 4 + 2 * count) return 'CMS: wrong number of keys/weights';
   if (!hasWeights && request.count !== 3 + count) return 'CMS: wrong number of keys';
   const sum = new WeightedSum();
-  const error = forEachSource(context, { ...KIND, sketch: source }, (index) => {
+  const error = forEachSource(context, { ...kind, sketch: source }, (index) => {
     const weight = hasWeights ? integerArgument(request, index + count + 1) : 1;
     if (weight === undefined) return 'CMS: invalid weight value';
     if ([WIDTH, DEPTH].some((field) => source.get(field) !== sketch.get(field))) return 'CMS: width/depth is not equal';

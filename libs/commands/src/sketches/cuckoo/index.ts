@@ -3,9 +3,10 @@ import { integerArgument } from '../../arguments/number-arguments.js';
 import { argumentIs } from '../../arguments/request.js';
 import { ITEM, ITEMS as ITEM_LIST, NOT_FOUND } from '../../bloom/bloom-type.js';
 import type { StorageContext } from '../../context/storage-context.js';
+import { writeFields } from '../../module-types/info-fields.js';
 import { type ModuleType, moduleTypeCode } from '../../module-types/module-type.js';
 import { word } from '../../table/argument-docs.js';
-import { replyFields, type SketchKind, type SketchRow, WRONG_ARITY, WRONG_TYPE } from '../base/sketch-command.js';
+import { CREATES, OF_HEADER, perItem, type SketchRow, WRONG_ARITY, WRONG_TYPE } from '../base/sketch-command.js';
 import { sketchModule } from '../base/sketch-module.js';
 import {
   BUCKET_SIZE,
@@ -21,14 +22,6 @@ import {
 } from './cuckoo-filter.js';
 
 const filter = new CuckooFilter();
-const KIND: SketchKind = {
-  type: moduleTypeCode(8),
-  category: 'cuckoo',
-  feature: 'sketches',
-  sketch: filter,
-  notFound: NOT_FOUND,
-};
-
 const DEFAULTS: CuckooSettings = { capacity: 1024, bucketSize: 2, kicks: 20, expansion: 1 };
 /** In the order in which Redis checks them. */
 const OPTIONS = [
@@ -47,7 +40,6 @@ const ADDS = {
 } as const;
 const INSERTS = {
   ...ADDS,
-  arity: -4,
   arguments: [
     { name: 'capacity', type: 'integer', token: 'CAPACITY', optional: true },
     word('NOCREATE', { optional: true }),
@@ -60,14 +52,11 @@ const LOOKUPS = { effect: 'read', isFast: true, refuses: {}, complexity: PER_ITE
 
 const ROWS: SketchRow[] = [
   {
+    ...CREATES,
     id: 2200,
     name: 'cf.reserve',
-    arity: -3,
-    effect: 'create',
-    isFast: true,
     refuses: { otherType: WRONG_TYPE },
     summary: 'Creates an empty cuckoo filter.',
-    complexity: 'O(1)',
     arguments: [
       { name: 'capacity', type: 'integer' },
       ...OPTIONS.map(({ token }) => ({ name: token.toLowerCase(), type: 'integer', token, optional: true }) as const),
@@ -79,7 +68,6 @@ const ROWS: SketchRow[] = [
     ...ADDS,
     id: 2201,
     name: 'cf.add',
-    arity: 3,
     summary: 'Adds an item to a cuckoo filter, even if it is there. A missing filter is created for 1,024 items.',
     arguments: [ITEM],
     run: (context) => add(context, false),
@@ -88,7 +76,6 @@ const ROWS: SketchRow[] = [
     ...ADDS,
     id: 2202,
     name: 'cf.addnx',
-    arity: 3,
     summary: 'Adds an item to a cuckoo filter, unless the filter may contain it.',
     arguments: [ITEM],
     run: (context) => add(context, true),
@@ -111,28 +98,21 @@ const ROWS: SketchRow[] = [
     ...LOOKUPS,
     id: 2205,
     name: 'cf.exists',
-    arity: 3,
     summary: 'Returns whether a cuckoo filter may contain an item.',
     arguments: [ITEM],
-    run: ({ reply, request }) => reply.boolean(filter.exists && filter.select(request, 2).has()),
+    run: (context) => replyExists(context, 2),
   },
   {
     ...LOOKUPS,
     id: 2206,
     name: 'cf.mexists',
-    arity: -3,
     summary: 'Returns for each item whether a cuckoo filter may contain it.',
-    arguments: [ITEM_LIST],
-    run({ reply, request }) {
-      reply.arrayHeader(request.count - 2);
-      for (let i = 2; i < request.count; i++) reply.boolean(filter.exists && filter.select(request, i).has());
-    },
+    ...perItem('read', replyExists),
   },
   {
     ...LOOKUPS,
     id: 2207,
     name: 'cf.count',
-    arity: 3,
     summary: 'Estimates how often a cuckoo filter contains an item. The estimate is never too low.',
     arguments: [ITEM],
     run: ({ reply, request }) => reply.integer(filter.exists ? filter.select(request, 2).count() : 0),
@@ -140,7 +120,6 @@ const ROWS: SketchRow[] = [
   {
     id: 2208,
     name: 'cf.del',
-    arity: 3,
     effect: 'shrink',
     isFast: true,
     refuses: { missing: 'Not found', otherType: 'Not found' },
@@ -154,7 +133,6 @@ const ROWS: SketchRow[] = [
   {
     id: 2209,
     name: 'cf.compact',
-    arity: 2,
     effect: 'shrink',
     refuses: { missing: 'Cuckoo filter was not found', otherType: 'Cuckoo filter was not found' },
     summary: 'Moves items from the last sub-filters to free slots of earlier ones, and drops those that become empty.',
@@ -166,16 +144,14 @@ const ROWS: SketchRow[] = [
     },
   },
   {
+    ...OF_HEADER,
     id: 2210,
     name: 'cf.info',
-    arity: 2,
-    effect: 'read',
-    isFast: true,
     summary: 'Returns the size, settings and item counts of a cuckoo filter.',
     complexity: PER_LAYER,
     differences: 'The size is that of all buckets. MEMORY USAGE reports what the filter takes now.',
     run: ({ reply }) =>
-      replyFields(reply, {
+      writeFields(reply, {
         Size: filter.header.length + filter.bucketBytes,
         'Number of buckets': filter.get(BUCKETS),
         'Number of filters': filter.get(LAYERS),
@@ -187,11 +163,9 @@ const ROWS: SketchRow[] = [
       }),
   },
   {
+    ...OF_HEADER,
     id: 2211,
     name: 'cf.debug',
-    arity: 2,
-    effect: 'read',
-    isFast: true,
     summary: 'Describes a cuckoo filter in one line.',
     complexity: PER_LAYER,
     run: ({ reply }) =>
@@ -203,10 +177,13 @@ const ROWS: SketchRow[] = [
   },
 ];
 
-export const CUCKOO_MODULE: ModuleType = sketchModule(KIND, {
+export const CUCKOO_MODULE: ModuleType = sketchModule(ROWS, {
+  type: moduleTypeCode(8),
+  category: 'cuckoo',
+  sketch: filter,
+  notFound: NOT_FOUND,
   typeName: 'MBbloomCF',
   name: 'HCcuckoo-',
-  rows: ROWS,
   chunks: { prefix: 'cf', firstId: 2212, since: '8.0.0' },
 });
 
@@ -231,6 +208,10 @@ function reserve({ reply, request }: StorageContext): string | void {
   if (filter.exists) return 'ERR item exists';
   filter.reserve(settings);
   reply.ok();
+}
+
+function replyExists({ reply, request }: StorageContext, index: number): void {
+  reply.boolean(filter.exists && filter.select(request, index).has());
 }
 
 function add({ keyspace, reply, request }: StorageContext, skipsKnown: boolean): string | void {

@@ -4,6 +4,7 @@
  * A *position* is a number of observations, from 0 to the total. A centroid of one observation has its value from its
  * start to its end, and a heavier one at its middle. Values between those points are interpolated.
  */
+import { firstWhere } from '../base/sketch.js';
 
 /** Centroids in the order of their means. */
 export class Centroids {
@@ -110,15 +111,4 @@ function mayJoin(start: number, weight: number, total: number, compression: numb
 /** The result is exact for equal ends, and never outside them. */
 function between(low: number, high: number, share: number): number {
   return Math.min(Math.max(low * (1 - share) + high * share, low), high);
-}
-
-/** Returns the first index for which a monotonic condition holds, or `length`. */
-function firstWhere(length: number, holds: (index: number) => boolean): number {
-  let low = 0;
-  for (let high = length; low < high;) {
-    const middle = (low + high) >>> 1;
-    if (holds(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

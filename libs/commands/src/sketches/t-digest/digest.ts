@@ -14,6 +14,8 @@ export const MERGES = 4;
 export const MIN = 5;
 export const MAX = 6;
 
+/** The start of every error of the type, as in Redis. */
+export const ERR = 'ERR T-Digest:';
 /** Such a digest has 5 MB, which bounds the work of a read. */
 export const MAX_COMPRESSION = 100_000;
 const PAGE_NUMBERS = 8;
@@ -122,3 +124,5 @@ export class Digest extends Sketch {
     return this.page(Math.floor(index / PAGE_NUMBERS)) + (index % PAGE_NUMBERS) * FIELD_BYTES;
   }
 }
+
+export const digest = new Digest();

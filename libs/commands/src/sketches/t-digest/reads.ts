@@ -3,15 +3,15 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import { integerArgument } from '../../arguments/number-arguments.js';
 import type { Request } from '../../arguments/request.js';
 import type { StorageContext } from '../../context/storage-context.js';
-import { doubleArgument, replyFields, type SketchRow } from '../base/sketch-command.js';
+import { writeFields } from '../../module-types/info-fields.js';
+import { argumentsOf } from '../../module-types/row-arguments.js';
+import { doubleArgument, OF_HEADER, type SketchRow } from '../base/sketch-command.js';
 import { FIELD_BYTES } from '../base/sketch.js';
 import type { Centroids } from './centroids.js';
-import { digest, ERR } from './digest-kind.js';
-import { BUFFERED, CENTROIDS, COMPRESSION, MAX, MERGED_WEIGHT, MERGES, MIN } from './digest.js';
+import { BUFFERED, CENTROIDS, COMPRESSION, digest, ERR, MAX, MERGED_WEIGHT, MERGES, MIN } from './digest.js';
 
 const NO_RANK = -2;
 const OUTSIDE = -1;
-const OF_HEADER = { arity: 2, effect: 'read', isFast: true, complexity: 'O(1)' } as const;
 
 /** What a command takes for each estimate. `parse` returns the number or the text of an error. */
 interface Input {
@@ -20,16 +20,7 @@ interface Input {
   readonly parse: (request: Request, index: number) => number | string;
 }
 
-const QUANTILE: Input = {
-  name: 'quantile',
-  type: 'double',
-  parse(request, index) {
-    const quantile = doubleArgument(request, index);
-    if (Number.isNaN(quantile)) return `${ERR} error parsing quantile`;
-    return quantile < 0 || quantile > 1 ? `${ERR} quantile should be in [0,1]` : quantile;
-  },
-};
-
+const QUANTILE = doubleInput('quantile', 'quantile', true);
 const RANK: Input = {
   name: 'rank',
   type: 'integer',
@@ -65,13 +56,17 @@ export const DIGEST_READS: readonly SketchRow[] = [
     id: 2267,
     name: 'tdigest.cdf',
     summary: 'Estimates, for each value, the fraction of the observations below it plus half of those equal to it.',
-    ...estimating(valueInput('cdf'), 'value', (centroids, value) => centroids.positionOf(value) / centroids.total),
+    ...estimating(
+      doubleInput('value', 'cdf'),
+      'value',
+      (centroids, value) => centroids.positionOf(value) / centroids.total,
+    ),
   },
   {
     id: 2268,
     name: 'tdigest.rank',
     summary: 'Estimates, for each value, the observations below it plus half of those equal to it, or -1 below all.',
-    ...estimating(valueInput('value'), 'rank', (centroids, value) =>
+    ...estimating(doubleInput('value'), 'rank', (centroids, value) =>
       value < digest.get(MIN) ? OUTSIDE : roundHalfDown(centroids.positionOf(value)),
     ),
   },
@@ -79,7 +74,7 @@ export const DIGEST_READS: readonly SketchRow[] = [
     id: 2269,
     name: 'tdigest.revrank',
     summary: 'Estimates, for each value, the observations above it plus half of those equal to it, or -1 above all.',
-    ...estimating(valueInput('value'), 'rank', (centroids, value) =>
+    ...estimating(doubleInput('value'), 'rank', (centroids, value) =>
       value > digest.get(MAX) ? OUTSIDE : roundHalfDown(centroids.total - centroids.positionOf(value)),
     ),
   },
@@ -102,14 +97,10 @@ export const DIGEST_READS: readonly SketchRow[] = [
   {
     id: 2272,
     name: 'tdigest.trimmed_mean',
-    arity: 4,
     effect: 'read',
     summary: 'Estimates the mean of the observations between two quantiles.',
     complexity: 'O(C log C) where C is the compression.',
-    arguments: [
-      { name: 'low_cut_quantile', type: 'double' },
-      { name: 'high_cut_quantile', type: 'double' },
-    ],
+    arguments: argumentsOf('double', 'low_cut_quantile', 'high_cut_quantile'),
     run: trimmedMean,
   },
   {
@@ -119,7 +110,7 @@ export const DIGEST_READS: readonly SketchRow[] = [
     summary: 'Returns the compression, size and number of observations of a t-digest.',
     differences: 'Reads do not merge the unmerged nodes. The memory usage is that of a full digest.',
     run: ({ reply }) =>
-      replyFields(reply, {
+      writeFields(reply, {
         Compression: digest.get(COMPRESSION),
         Capacity: digest.capacity,
         'Merged nodes': digest.get(CENTROIDS),
@@ -133,15 +124,13 @@ export const DIGEST_READS: readonly SketchRow[] = [
   },
 ];
 
-function valueInput(nameInError: string): Input {
-  return {
-    name: 'value',
-    type: 'double',
-    parse(request, index) {
-      const value = doubleArgument(request, index);
-      return Number.isNaN(value) ? `${ERR} error parsing ${nameInError}` : value;
-    },
-  };
+function doubleInput(name: string, nameInError = name, isFraction = false): Input {
+  function parse(request: Request, index: number): number | string {
+    const value = doubleArgument(request, index);
+    if (Number.isNaN(value)) return `${ERR} error parsing ${nameInError}`;
+    return isFraction && (value < 0 || value > 1) ? `${ERR} ${name} should be in [0,1]` : value;
+  }
+  return { name, type: 'double', parse };
 }
 
 /** The fields of a command that replies with one estimate for each argument. */
@@ -151,7 +140,6 @@ function estimating(
   estimate: (centroids: Centroids, input: number) => number,
 ): Omit<SketchRow, 'id' | 'name' | 'summary'> {
   return {
-    arity: -3,
     effect: 'read',
     complexity: 'O((C + N) log C) for a compression of C and N arguments.',
     arguments: [{ name, type, multiple: true }],

@@ -4,13 +4,19 @@ import { argumentIs, type Request } from '../../arguments/request.js';
 import type { StorageContext } from '../../context/storage-context.js';
 import { word } from '../../table/argument-docs.js';
 import type { ArgumentDoc } from '../../table/command-row.js';
-import { doubleArgument, forEachSource, type SketchRow, WRONG_ARITY, WRONG_TYPE } from '../base/sketch-command.js';
+import {
+  CREATES,
+  doubleArgument,
+  forEachSource,
+  type SketchKind,
+  type SketchRow,
+  WRONG_ARITY,
+  WRONG_TYPE,
+} from '../base/sketch-command.js';
 import { Centroids } from './centroids.js';
-import { digest, DIGEST_KIND, ERR } from './digest-kind.js';
-import { COMPRESSION, Digest, MAX_COMPRESSION } from './digest.js';
+import { COMPRESSION, Digest, digest, ERR, MAX_COMPRESSION } from './digest.js';
 
 const source = new Digest();
-const SOURCE_KIND = { ...DIGEST_KIND, sketch: source };
 const DEFAULT_COMPRESSION = 100;
 const COMPRESSION_DOC: ArgumentDoc = { name: 'compression', type: 'integer', token: 'COMPRESSION', optional: true };
 const WRONG_KEYWORD = `${ERR} wrong keyword`;
@@ -18,14 +24,11 @@ const OVERFLOW = `${ERR} overflow detected`;
 
 export const DIGEST_WRITES: readonly SketchRow[] = [
   {
+    ...CREATES,
     id: 2260,
     name: 'tdigest.create',
-    arity: -2,
-    effect: 'create',
-    isFast: true,
     refuses: { existing: `${ERR} key already exists`, otherType: WRONG_TYPE },
     summary: `Creates an empty t-digest. A higher compression than ${DEFAULT_COMPRESSION} is more accurate, and larger.`,
-    complexity: 'O(1)',
     arguments: [COMPRESSION_DOC],
     differences: `The compression is at most ${MAX_COMPRESSION}.`,
     run: create,
@@ -33,7 +36,6 @@ export const DIGEST_WRITES: readonly SketchRow[] = [
   {
     id: 2261,
     name: 'tdigest.reset',
-    arity: 2,
     effect: 'shrink',
     isFast: true,
     summary: 'Removes all observations from a t-digest.',
@@ -46,7 +48,6 @@ export const DIGEST_WRITES: readonly SketchRow[] = [
   {
     id: 2262,
     name: 'tdigest.add',
-    arity: -3,
     effect: 'update',
     summary: 'Adds observations to a t-digest.',
     complexity: 'O(log C) per value on average, where C is the compression.',
@@ -56,7 +57,6 @@ export const DIGEST_WRITES: readonly SketchRow[] = [
   {
     id: 2263,
     name: 'tdigest.merge',
-    arity: -4,
     effect: 'merge',
     refuses: { otherType: WRONG_TYPE },
     summary: 'Adds the observations of t-digests to a destination, or with OVERRIDE replaces its own.',
@@ -88,13 +88,13 @@ function add({ reply, request }: StorageContext): string | void {
 }
 
 /** Without the option, the compression is that of a destination that is kept, or else the highest of the sources. */
-function merge(context: StorageContext): string | void {
+function merge(context: StorageContext, kind: SketchKind): string | void {
   const options = mergeOptions(context.request);
   if (typeof options === 'string') return options;
   const isKept = digest.exists && !options.overrides;
   const parts = isKept ? [digest.centroids()] : [];
   let highest = 0;
-  const error = forEachSource(context, SOURCE_KIND, () => {
+  const error = forEachSource(context, { ...kind, sketch: source }, () => {
     highest = Math.max(highest, source.get(COMPRESSION));
     parts.push(source.centroids());
   });

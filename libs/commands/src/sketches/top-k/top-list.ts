@@ -10,7 +10,7 @@
  */
 import { latin1Bytes, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
 import type { Mutation, OrderedElements } from '../../context/collections.js';
-import { numberInKey } from '../base/sketch.js';
+import { firstWhere, numberInKey } from '../base/sketch.js';
 
 const RANKING_PREFIX = '\x01';
 const RANKING_END = Uint8Array.of(2);
@@ -120,13 +120,7 @@ export class TopList {
   }
 
   private indexOf(key: string): number {
-    let low = 0;
-    for (let high = this.changedRanking.length; low < high;) {
-      const middle = (low + high) >>> 1;
-      if (this.changedRanking[middle] < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstWhere(this.changedRanking.length, (i) => this.changedRanking[i] >= key);
   }
 
   /** The list must not be empty. */
