@@ -2,11 +2,11 @@
 import { parseClassLimits } from '#libs/foundation/kernel';
 import { SourceBuilder, type Source } from '../sources/layer.js';
 import { SETTINGS_BY_PATH, type SettingRow } from '../schema/schema.js';
-import { suggestionText } from '../schema/suggestion.js';
 import { addText } from '../sources/text-value.js';
 import { type Directive, withNamedFiles } from './conf-lines.js';
-import { ALIASES, COMBINED, DIRECTIVE_NAMES, isIgnored, MULTI_WORD, REFUSED } from './names.js';
+import { ALIASES, isDirective, isIgnored, MULTI_WORD, REFUSED } from './names.js';
 import { withNearestValue } from './nearest-values.js';
+import { unknownDirectiveError, unknownDirectiveWarning } from './unknown-directives.js';
 import { hasInvalidBytes } from './words.js';
 
 export interface RedisSource extends Source {
@@ -18,9 +18,14 @@ export function readDirectives(given: readonly Directive[]): RedisSource {
   const source = new SourceBuilder();
   const directives: Directive[] = [];
   for (const written of withNamedFiles(given, source.errors)) {
-    const problem = problemOf(written);
+    const isKnown = isDirective(written.name) || settingOf(written.name) !== undefined;
+    const problem = isKnown ? problemOf(written) : unknownDirectiveError(written);
     if (problem !== undefined) {
       source.errors.push(`${problem} (${written.origin})`);
+      continue;
+    }
+    if (!isKnown) {
+      source.warnings.push(unknownDirectiveWarning(written));
       continue;
     }
     const directive = withNearestValue(written, source.warnings);
@@ -38,7 +43,7 @@ export function settingOf(name: string): SettingRow | undefined {
   return SETTINGS_BY_PATH.get(ALIASES.get(name)?.path ?? name);
 }
 
-/** Never quotes a value or an unknown name, because either may be a password. */
+/** Never quotes a value, because it may be a password. */
 function problemOf({ name, words, origin }: Directive): string | undefined {
   const refusal = REFUSED.get(name);
   if (refusal !== undefined) {
@@ -46,9 +51,6 @@ function problemOf({ name, words, origin }: Directive): string | undefined {
     return isOff ? undefined : `${name}: is not supported and cannot be ignored safely; ${refusal}`;
   }
   if (isIgnored(name)) return undefined;
-  if (settingOf(name) === undefined && !COMBINED.includes(name)) {
-    return `unknown directive${suggestionText(name, [...DIRECTIVE_NAMES, ...SETTINGS_BY_PATH.keys()])}`;
-  }
   // An escape such as \xff can give any bytes, and decoding them would change a password.
   // In a flag, Node has already replaced such bytes with U+FFFD.
   const isInvalid = (word: string): boolean =>

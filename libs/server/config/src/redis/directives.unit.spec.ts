@@ -392,6 +392,41 @@ describe('Redis directives', () => {
     expect(folder.errors({ argv: text.split('\n').flatMap((line) => flags(`--${line}`)) })).toContain(error);
   });
 
+  it('of Redis 8.10 and 8.12 are ignored, in a file and as flags', () => {
+    const lines = ['backupdirname backupdir', 'hash-min-template-entries 0', 'off-cpu-tracking no', 'preload-file ""'];
+    const warnings = ['these Redis directives are ignored: backupdirname, hash-min-template-entries, off-cpu-tracking'];
+    expect(folder.warnings(conf(lines.join('\n')))).toEqual(warnings);
+    expect(folder.warnings({ argv: lines.flatMap((line) => flags(`--${line}`)) })).toEqual(warnings);
+  });
+
+  it.each([
+    ['queue-max-node-entries 100', 'queue-max-node-entries: unknown directive, ignored'],
+    ['cluster-gossip-fanout 3', 'cluster-gossip-fanout: unknown directive, ignored'],
+    ['bf.bloom-tightening-ratio 0.5', 'bf.bloom-tightening-ratio: unknown directive, ignored'],
+    ['tls-expected-peer-name ""', 'tls-expected-peer-name: unknown directive, ignored'],
+    ['correct horse', 'unknown directive, ignored'],
+  ])('of a later Redis cause a warning: %j', (line, warning) => {
+    expect(folder.warnings(conf(`${line}\nport 7000`))).toEqual([`${warning} (redis.conf:1)`]);
+    expect(folder.load(conf(`${line}\nport 7000`)).network.respPort).toBe(7000);
+  });
+
+  it.each([
+    ['prot 7000', 'did you mean "port"'],
+    ['requirpas a', 'did you mean "requirepass"'],
+    ['resp-port 7000', 'did you mean "network.resp_port"'],
+    ['network.listen_backlog 1', 'unknown directive'],
+    ['hunter2', 'unknown directive'],
+    ['stores: []', 'unknown directive'],
+    ['preload-file rdb:/a.rdb', 'hypercache import'],
+    ['tls-expected-peer-name a', 'security or the choice of data'],
+    ['acl-default-role reader', 'security or the choice of data'],
+    ['ldap.auth_enabled yes', 'security or the choice of data'],
+    ['enable-backup-command no', 'security or the choice of data'],
+    ['snapshotdirname s', 'security or the choice of data'],
+  ])('that are unknown stop the start if they look mistyped or important: %j', (line, error) => {
+    expect(folder.errors(conf(`port 1\n${line}`))).toContain(error);
+  });
+
   it('are rewritten in place, and restored after a reset', () => {
     const text = '# maxclients 1\nmaxclients 2\nMAXCLIENTS "3"\nrequirepass "a b"\nloglevel notice\n';
     const read = (): string => readFileSync(join(folder.path, 'redis.conf'), 'utf8');

@@ -1,4 +1,4 @@
-/** The directives of redis.conf, grouped by how HyperCache treats them. A name that is in no group is an error. */
+/** The directives of redis.conf, grouped by how HyperCache treats them. */
 import { DATABASES_PATH } from '#libs/control/cluster';
 import { MAX_DATABASES } from '#libs/foundation/kernel';
 import { parseBytes } from '../schema/values.js';
@@ -105,7 +105,7 @@ export const TLS_RESTRICTIONS: ReadonlyMap<string, string> = new Map([
 export const TLS_BETWEEN_NODES: readonly string[] = ['tls-cluster', 'tls-replication'];
 
 /** Directives whose meaning depends on other directives or settings. */
-export const COMBINED: readonly string[] = [
+const COMBINED: readonly string[] = [
   'appendonly',
   'save',
   'maxmemory',
@@ -129,6 +129,7 @@ const NO_REPLICA = 'HyperCache cannot replicate from Redis, and would accept wri
 export const REFUSED: ReadonlyMap<string, string> = new Map([
   ['rename-command', 'deny the command with ACL rules'],
   ['loadmodule', 'HyperCache has no modules'],
+  ['preload-file', 'load that file with hypercache import'],
   ['replicaof', NO_REPLICA],
   ['slaveof', NO_REPLICA],
 ]);
@@ -138,12 +139,13 @@ const IGNORED_PREFIXES: readonly string[] =
   `active- aof- aof_ auto-aof- crash- hash-max- io-threads latency-tracking lazyfree- lfu-
   list- max-new- min-replicas- min-slaves- oom-score- rdb- repl- replica- set-max- shutdown-on- slave- stream-node-
   syslog- tls-session- zset-max- cluster-allow- cluster-announce- cluster-replica- cluster-slave-
-  array- cluster-slot- commandlog- rdma- slowlog-entry- stream-idmp- tls-client-`.split(/\s+/);
+  array- cluster-slot- commandlog- rdma- slowlog-entry- stream-idmp- tls-client- hash-min- hash-rdb-`.split(/\s+/);
 const IGNORED: ReadonlySet<string> = new Set([
   ...DEFAULT_VALUES.keys(),
   ...`bgsave_cpulist bio_cpulist masterauth masteruser server_cpulist cluster-enabled cluster-ping-interval
   enable-debug-assert events-per-io-thread gopher-enabled key-load-delay loading-process-events-interval-bytes
-  lua-replicate-commands lua-time-limit primaryauth primaryuser use-exit-on-panic watchdog-period`.split(/\s+/),
+  lua-replicate-commands lua-time-limit primaryauth primaryuser use-exit-on-panic watchdog-period
+  backupdirname backup-sealed-ttl off-cpu-tracking`.split(/\s+/),
 ]);
 
 /** They describe the process, and cannot change while it runs. */

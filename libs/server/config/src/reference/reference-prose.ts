@@ -54,10 +54,17 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | hide-user-data-from-log | \`yes\` turns off \`logging.include_keys\` |
 | availability-zone | Sets \`cluster.zone\` |
 | slowlog-log-slower-than, slowlog-max-len, their commandlog names, latency-monitor-threshold, tracking-table-max-keys, and the listpack, ziplist and intset limits | Set the matching settings |
-| rename-command, loadmodule, replicaof, slaveof, min-replicas-to-write; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
+| rename-command, loadmodule, preload-file, replicaof, slaveof, min-replicas-to-write; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
 | Other Redis directives | Ignored, and named in one warning |
 
-An unknown directive is an error. The \`lrm\` policies become \`lru\`, and the keyspace event classes that Redis 8 added are left out,
+An unknown directive in a file is ignored with a warning, so that the file of a later Redis starts. It is an error in these cases:
+
+- It has no value, is within two edits of a known name, or starts with a section of HyperCache, as in \`network.\`.
+- Its value is not empty, and its name suggests security or the choice of data, as \`tls-*\`, \`acl-*\` and \`*-file\` do.
+
+An unknown flag is always an error.
+
+The \`lrm\` policies become \`lru\`, and the keyspace event classes that Redis 8 added are left out,
 each with a warning. \`CONFIG SET\` makes the same replacements, and \`CONFIG GET\` shows the result.
 
 \`CONFIG SET\` accepts the ignored directives too, and keeps up to 64. \`CONFIG GET\` returns their values or Redis's defaults, except secrets. \`CONFIG SET\` refuses those that promise a

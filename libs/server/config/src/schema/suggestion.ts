@@ -1,8 +1,8 @@
 /** Finds the known name that a mistyped one most likely meant, if any is close enough. */
-export function suggest(name: string, known: readonly string[]): string | undefined {
+export function suggest(name: string, known: readonly string[], maxEdits?: number): string | undefined {
   const wanted = normalise(name);
   let best: string | undefined;
-  let bestDistance = Math.floor(wanted.length / 3) + 1;
+  let bestDistance = (maxEdits ?? Math.floor(wanted.length / 3)) + 1;
   for (const candidate of known) {
     const distance = editDistance(wanted, normalise(candidate));
     if (distance < bestDistance) {
