@@ -46,7 +46,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | include | Reads the named files at that place. A relative path starts at the preceding \`dir\` |
 | proto-max-bulk-len | Sets \`limits.max_value_bytes\`, up to 512mb |
 | client-output-buffer-limit | Sets \`limits.normal_output_limit\` and \`limits.pubsub_output_limit\` |
-| daemonize | With \`yes\`, the server runs in the background. The command returns once the server is ready or has failed, but waits at most 60 s, or 5 s for a node of a cluster. The main process of a container or a systemd service stays in the foreground |
+| daemonize | With \`yes\`, the server runs in the background. The command returns once the server is ready or has failed, but waits at most 60 s, or 5 s for a node of a cluster. The main process of a container or a systemd service stays in the foreground, unless the unit has \`PIDFile=\` and is not of \`Type=notify\`. So a unit of \`Type=forking\` needs \`PIDFile=\` and \`pidfile\` |
 | pidfile, logfile | The files for the process id and the log; there are no defaults. A relative path starts at \`dir\`. A file that cannot be written causes only a warning. The log follows a rotation, and its default level is INFO |
 | supervised | With \`systemd\` or \`auto\`, reports readiness through \`systemd-notify\`. A unit of \`Type=notify\` needs \`NotifyAccess=all\` |
 | cluster-enabled | \`yes\` sets \`protocols.redis_mode\` to \`cluster\` |

@@ -28,6 +28,8 @@ export function isMainProcess(pid: number, ancestors: readonly Ancestor[], env: 
     SHELL_WITH_ONE_COMMAND.test(command);
   const caller = ancestors.find((ancestor, index) => !onlyWaits(ancestor, index));
   if (caller === undefined) return (ancestors.at(-1)?.pid ?? pid) === 1;
+  // systemd sets this for a unit with `PIDFile=`, which tells it where to find the daemon of `Type=forking`.
+  if (env['PIDFILE']) return false;
   // Every descendant of a service inherits the variable, such as the jobs of a CI runner. Only systemd itself lacks it.
   return Boolean(env['INVOCATION_ID']) && caller.invocationId !== env['INVOCATION_ID'];
 }

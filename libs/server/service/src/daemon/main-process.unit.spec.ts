@@ -26,6 +26,9 @@ it.each<[string, boolean, Ancestor[], Record<string, string>]>([
   ['docker exec', false, [{ pid: 40, command: LAUNCHER }], CLI],
   ['a systemd service', true, chain(LAUNCHER, '/sbin/init '), { ...CLI, INVOCATION_ID: 'a' }],
   ['a service that systemd waits for', true, chain('bash start.sh '), { NOTIFY_SOCKET: '/run/notify' }],
+  ['a forking service', false, chain(LAUNCHER, '/sbin/init '), { ...CLI, INVOCATION_ID: 'a', PIDFILE: '/run/a.pid' }],
+  ['a notifying service with a pid file', true, chain('/sbin/init '), { NOTIFY_SOCKET: '/n', PIDFILE: '/run/a.pid' }],
+  ['a container with that variable', true, chain(LAUNCHER), { ...CLI, PIDFILE: '/run/a.pid' }],
   ['a job of a service', false, [{ pid: 9, command: 'bash step.sh ', invocationId: 'a' }], { INVOCATION_ID: 'a' }],
 ])('%s is a main process: %s', (_, expected, ancestors, env) =>
   expect(isMainProcess(ancestors.length === 0 ? 1 : 50, ancestors, env)).toBe(expected),
