@@ -168,7 +168,7 @@ describe('hypercache start', () => {
   );
 
   it(
-    'tunes the service as npm start does, and stops it gracefully on SIGINT',
+    'tunes the service as npm start does, ignores SIGHUP, and stops it gracefully on SIGINT',
     async () => {
       const tunables = NODE_TUNABLES.GLIBC_TUNABLES;
       expect(JSON.parse(readText('package.json')).scripts.start).toContain(
@@ -176,7 +176,7 @@ describe('hypercache start', () => {
       );
       for (const file of ['package.json', 'Dockerfile'])
         expect(readText(file)).toContain(NODE_TUNABLES.GLIBCXX_TUNABLES);
-      const { child, servicePid, closed, output } = await start();
+      const { child, servicePid, respPort, closed, output } = await start();
       if (process.platform === 'linux') {
         const read = (file: string) => readFileSync(`/proc/${servicePid}/${file}`, 'utf8').split('\0');
         expect(read('cmdline')).toEqual(expect.arrayContaining([...NODE_FLAGS]));
@@ -184,6 +184,10 @@ describe('hypercache start', () => {
         // Some versions of glibc split the value in place.
         expect(read('environ').join(':')).toContain(`GLIBC_TUNABLES=${tunables}`);
       }
+      for (const pid of [child.pid, servicePid]) process.kill(pid, 'SIGHUP');
+      const client = await RawConnection.open(respPort);
+      expect(await client.run('PING')).toBe('PONG');
+      client.close();
       child.kill('SIGINT');
       expect(await closed).toEqual([0, null]);
       expect(output()).toContain('"message":"stopped"');

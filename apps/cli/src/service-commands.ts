@@ -64,7 +64,7 @@ async function runService(role: ServiceCommand['role'], flags: readonly string[]
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
   });
   // Ctrl-C also reaches the service directly. The service treats two signals within a second as one.
-  const stopForwarding = onStopSignal((signal) => signalProcess(child, signal));
+  const stopForwarding = onStopSignal((signal) => signalProcess(child, signal), false);
   const [code, signal] = (await once(child, 'exit')) as [number, null] | [null, NodeJS.Signals];
   stopForwarding();
   if (signal === null) return code;

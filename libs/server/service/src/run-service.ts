@@ -1,7 +1,7 @@
 /**
  * Runs a service as a process, configured by its arguments and environment. On success it logs a ready line. On failure
  * it prints one line per error to stderr and exits with code 1. The first SIGTERM or SIGINT starts a graceful shutdown
- * with exit code 0. A second signal or the shutdown timeout exits immediately with code 1.
+ * with exit code 0. A second signal or the shutdown timeout exits immediately with code 1. SIGHUP is ignored, as in Redis.
  */
 import {
   ConfigError,
@@ -14,7 +14,7 @@ import {
 } from '#libs/server/config';
 import { createLogger, type PinoLogger } from '#libs/adapters/logger-pino';
 import { collectGarbage, deprioritizeBackgroundThreads, tuneRuntime } from '#libs/adapters/runtime-node';
-import { isDaemon, releaseCaller, startDaemon } from './daemon/detach.js';
+import { ignoreOutputErrors, isDaemon, releaseCaller, startDaemon } from './daemon/detach.js';
 import { isMainProcess, readAncestors } from './daemon/main-process.js';
 import { notifySystemd } from './daemon/notify-systemd.js';
 import { usableLogFile, writePidFile } from './daemon/process-files.js';
@@ -55,6 +55,7 @@ const SAME_SIGNAL_MS = 1_000;
 const START_WAIT_MS = { standalone: 60_000, member: 5_000 } as const;
 
 export async function runService(options: RunOptions, host: ServiceProcess = process): Promise<void> {
+  host.on('SIGHUP', ignoreOutputErrors);
   tuneRuntime({ setsFlags: !options.isShortLived });
   deprioritizeBackgroundThreads();
   const config = readConfig(options, host);

@@ -48,6 +48,9 @@ export function releaseCaller(): void {
   }
 }
 
-function ignoreOutputErrors(): void {
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+const ignore = (): void => undefined;
+
+/** Call this once the reader or the terminal of the output may be gone. */
+export function ignoreOutputErrors(): void {
+  for (const stream of [process.stdout, process.stderr]) stream.off('error', ignore).on('error', ignore);
 }
