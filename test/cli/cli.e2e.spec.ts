@@ -132,6 +132,7 @@ describe('hypercache start', () => {
       try {
         expect(started).toMatchObject({ code: 0, stdout: expect.stringContaining(`as process ${pid}\n`) });
         expect(readFileSync(logFile, 'utf8')).toContain('"message":"ready"');
+        expect(readFileSync(logFile, 'utf8')).toContain('Ready to accept connections');
         const client = await RawConnection.open(Number(/redis-cli -p (\d+)/.exec(started.stdout)?.[1]));
         expect(await client.run('INFO', 'server')).toContain(`process_id:${pid}\r`);
         client.close();

@@ -1,5 +1,5 @@
 import { consoleUrl, hostAndPort, isWildcard } from '#libs/server/config';
-import type { RunningService } from '#libs/server/service';
+import { REDIS_READY_TEXT, type RunningService } from '#libs/server/service';
 
 /** Returns the startup message: the addresses to connect to, and an example command. */
 export function greeting({ context, report }: RunningService, startMs: number): string {
@@ -19,5 +19,9 @@ export function greeting({ context, report }: RunningService, startMs: number): 
   const hostFlag = hosts.some((host) => host === '127.0.0.1' || isWildcard(host)) ? '' : ` -h ${hosts[0]}`;
   const flags = `${respTls ? ' --tls --cacert <CA file>' : ''}${hostFlag}`;
   if (report.respPort !== 0) lines.push(`Try: redis-cli${flags} -p ${report.respPort} set hello world`);
+  // Test libraries wait for these words of Redis. The last line is that of Redis 7.0 and earlier.
+  if (report.respPort !== 0) lines.push(`${REDIS_READY_TEXT} ${respTls ? 'tls' : 'tcp'}`);
+  if (network.unixSocket !== '' && protocols.respEnabled)
+    lines.push(`${REDIS_READY_TEXT} unix`, `The server is now ready to accept connections at ${network.unixSocket}`);
   return `${lines.join('\n')}\n`;
 }

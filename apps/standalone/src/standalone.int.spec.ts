@@ -122,7 +122,7 @@ describe('standalone', () => {
     expect(greeting(service, 640)).toBe(
       `HyperCache standalone ready in 0.6 s: RESP 127.0.0.1:${respPort}, HTTP http://127.0.0.1:${httpPort}, ` +
         `admin http://127.0.0.1:${adminPort}\nConsole: http://127.0.0.1:${httpPort}/console\n` +
-        `Try: redis-cli -p ${respPort} set hello world\n`,
+        `Try: redis-cli -p ${respPort} set hello world\nReady to accept connections tcp\n`,
     );
   });
 });

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { RunningService } from '#libs/server/service';
+import { greeting } from './greeting.js';
 import { startInProcess } from './in-process.support.spec.js';
 
 const LIMIT_MS = 60_000;
@@ -42,6 +43,9 @@ it(
     linkSync(`${path}2`, path);
     ended.close();
     const { report } = await start('--port', '0', '--unixsocketperm', '660', '--requirepass', 'pw');
+    expect(greeting(services[0], 0)).toContain(
+      `\nReady to accept connections unix\nThe server is now ready to accept connections at ${path}\n`,
+    );
     expect([report.respPort, statSync(path).mode & 0o777]).toEqual([0, 0o660]);
     const replies = await ask({ path }, 'GET k', 'AUTH pw', 'INCR k', 'CLIENT INFO');
     expect(replies).toMatch(/^-NOAUTH.*\r\n\+OK\r\n:1\r\n/);

@@ -11,7 +11,7 @@ export { InjectedFaults } from './faults/injected-faults.js';
 export type { ReadyReport } from './lifecycle/ready-report.js';
 export { makeRest } from './modules/make-rest.js';
 export { natsOptions } from './bus/nats-settings.js';
-export { runService, type RunOptions, type ServiceProcess } from './run-service.js';
+export { REDIS_READY_TEXT, runService, type RunOptions, type ServiceProcess } from './run-service.js';
 export { StartError } from './listeners/ports.js';
 export { CONFIG, LOGGER, SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
 export { SOFTWARE_VERSION } from './software-version.js';

@@ -44,6 +44,8 @@ export interface RunOptions extends ServiceDefinition {
   readonly sameSignalMs?: number;
 }
 
+export const REDIS_READY_TEXT = 'Ready to accept connections';
+
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /** Errors whose message is enough. For others, the stack is printed too. */
 const EXPLAINED: readonly string[] = ['ConfigError', 'StartError'];
@@ -159,10 +161,13 @@ async function announce(
   await service.whenReady();
   const startMs = performance.now();
   logger.log('INFO', 'LIFECYCLE', 'ready', { durationMs: startMs, details: { ...report } });
+  const directives = service.context.config.origin.process;
+  // Start scripts search the log file, which does not get the greeting.
+  if (directives?.logFile !== undefined) logger.log('INFO', 'LIFECYCLE', REDIS_READY_TEXT);
   const file = host.env['HC_READY_FILE'] ?? '';
   if (file !== '') writeReadyFile(file, report);
   reportStart(options.greeting?.(service, startMs) ?? '');
-  if (service.context.config.origin.process?.isSupervised === true && host.env['NOTIFY_SOCKET']) notifySystemd(logger);
+  if (directives?.isSupervised === true && host.env['NOTIFY_SOCKET']) notifySystemd(logger);
   options.onReady?.(service);
   collectStartupGarbage(options, 'ready');
 }
