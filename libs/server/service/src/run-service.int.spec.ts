@@ -132,6 +132,15 @@ async function stop(host: FakeProcess): Promise<void> {
   await host.exited();
 }
 
+it.each(['--version', '-v'])('%s prints the versions in the format of redis-server', async (flag) => {
+  const host = processWith({}, [flag]);
+  await runService(OPTIONS, host);
+  expect([host.exitCode, fake.steps]).toEqual([0, []]);
+  expect(host.stdoutText).toMatch(
+    /^Redis server v=7\.4\.0 sha=\S+ malloc=\S+ bits=64 build=hypercache-\d+\.\d+\.\d+\n$/,
+  );
+});
+
 describe('a running service', () => {
   it('reports where it listens, and serves health and metrics there', async () => {
     const host = processWith();

@@ -14,12 +14,14 @@ import {
 } from '#libs/server/config';
 import { createLogger, type PinoLogger } from '#libs/adapters/logger-pino';
 import { collectGarbage, deprioritizeBackgroundThreads, tuneRuntime } from '#libs/adapters/runtime-node';
+import { GATEWAY_DEFAULTS } from '#libs/hosts/gateway-host';
 import { ignoreOutputErrors, isDaemon, releaseCaller, startDaemon } from './daemon/detach.js';
 import { isMainProcess, readAncestors } from './daemon/main-process.js';
 import { notifySystemd } from './daemon/notify-systemd.js';
 import { usableLogFile, writePidFile } from './daemon/process-files.js';
 import { IntendedEnd } from './lifecycle/intended-end.js';
 import { writeReadyFile } from './lifecycle/ready-report.js';
+import { SOFTWARE_VERSION } from './software-version.js';
 import { startService, type RunningService, type ServiceDefinition } from './start-service.js';
 
 /** The parts of `process` that a service uses. Tests pass their own. */
@@ -46,6 +48,8 @@ export interface RunOptions extends ServiceDefinition {
 
 export const REDIS_READY_TEXT = 'Ready to accept connections';
 
+/** The format of `redis-server --version`, which test libraries parse. */
+const VERSION_LINE = `Redis server v=${GATEWAY_DEFAULTS.redisVersion} sha=00000000:0 malloc=libc bits=64 build=hypercache-${SOFTWARE_VERSION}\n`;
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /** Errors whose message is enough. For others, the stack is printed too. */
 const EXPLAINED: readonly string[] = ['ConfigError', 'StartError'];
@@ -105,6 +109,7 @@ function readConfig({ role, configure }: RunOptions, host: ServiceProcess): Hype
   // Set by the `hypercache` command, whose subcommands all report invalid input with the same exit code.
   const commandName = host.env['HYPERCACHE_COMMAND'];
   try {
+    if (['--version', '-v'].includes(host.argv[2])) throw new HelpRequested(VERSION_LINE);
     return configure?.() ?? loadConfig({ argv: host.argv.slice(2), env: host.env, role, commandName });
   } catch (error) {
     if (error instanceof HelpRequested) {
