@@ -136,7 +136,8 @@ describe('hypercache start', () => {
         const client = await RawConnection.open(Number(/redis-cli -p (\d+)/.exec(started.stdout)?.[1]));
         expect(await client.run('INFO', 'server')).toContain(`process_id:${pid}\r`);
         client.close();
-        const second = await runProgram(command, folder());
+        const piped = ['sh', '-c', 'cat redis.conf | "$@"', 'sh', process.execPath, CLI, 'start', '-', ...FREE_PORTS];
+        const second = await runProgram(piped, folder());
         expect(second).toMatchObject({ code: 1, output: expect.stringMatching(/^hypercache: .* in use/) });
         expect(readFileSync(pidFile, 'utf8')).toBe(`${pid}\n`);
         renameSync(logFile, `${logFile}.1`);

@@ -19,7 +19,13 @@ export {
   reachableHost,
   type ListenAddress,
 } from './machine/listen-addresses.js';
-export { checkDirectives, DEFAULT_CONFIG_FILE, loadConfig, loadEmbeddedConfig } from './load-config.js';
+export {
+  checkDirectives,
+  DEFAULT_CONFIG_FILE,
+  loadConfig,
+  loadEmbeddedConfig,
+  readStandardInput,
+} from './load-config.js';
 export { machineMemoryBytes, nodeMemoryBytes } from './machine/machine-memory.js';
 export { advisedMemoryBytes, fittingNodeLimitBytes } from './machine/memory-advice.js';
 export { NatsConfig, usesTls } from './sections/nats-config.js';

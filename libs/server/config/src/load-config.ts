@@ -35,17 +35,23 @@ export interface ConfigSources {
   readonly role: Role;
   /** The name of the program in the `--help` text. */
   readonly commandName?: string | undefined;
+  /** Returns the text of the standard input. It is called only for the argument `-`. */
+  readonly readInput?: () => string;
 }
 
 export const DEFAULT_CONFIG_FILE = 'configs/hypercache.yaml';
 const DATA_DIR = 'persistence.data_dir';
 
 /** Throws ConfigError with all errors, or HelpRequested for `--help` and `--help-all`. */
-export function loadConfig({ argv, env, role, commandName }: ConfigSources): HyperCacheConfig {
+export function loadConfig({ argv, env, role, commandName, readInput }: ConfigSources): HyperCacheConfig {
   const commandLine = readCommandLine(argv, role, commandName);
-  const file = commandLine.configFile ?? (env['HC_CONFIG'] || undefined) ?? defaultFile();
+  const { configFile, readsInput } = commandLine;
+  const file = configFile ?? (env['HC_CONFIG'] || undefined) ?? (readsInput ? undefined : defaultFile());
   const sources = combineSources({
-    file: file === undefined ? { ...new SourceBuilder(), directives: [] } : readFile(file),
+    file: concatenate([
+      ...(file === undefined ? [] : [readFile(file, () => readFileText(file).text)]),
+      ...(readsInput ? [readFile('standard input', readInput ?? readStandardInput)] : []),
+    ]),
     environment: readEnvironment(env),
     flags: commandLine,
   });
@@ -160,10 +166,24 @@ function defaultFile(): string | undefined {
   return existsSync(DEFAULT_CONFIG_FILE) ? DEFAULT_CONFIG_FILE : undefined;
 }
 
-function readFile(file: string): RedisSource {
+export function readStandardInput(): string {
+  return readFileText(0).text;
+}
+
+/** Later sources override earlier ones. */
+function concatenate(sources: readonly RedisSource[]): RedisSource {
+  return {
+    layer: new Map(sources.flatMap(({ layer }) => [...layer])),
+    errors: sources.flatMap(({ errors }) => errors),
+    warnings: sources.flatMap(({ warnings }) => warnings),
+    directives: sources.flatMap(({ directives }) => directives),
+  };
+}
+
+function readFile(file: string, readText: () => string): RedisSource {
   let text: string;
   try {
-    text = readFileText(file).text;
+    text = readText();
   } catch (error) {
     throw new ConfigError([`${file}: the file cannot be read: ${reasonOf(error)}`]);
   }

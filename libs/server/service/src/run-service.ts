@@ -8,6 +8,7 @@ import {
   effectiveLogLevels,
   HelpRequested,
   loadConfig,
+  readStandardInput,
   resolveNodeId,
   type Environment,
   type HyperCacheConfig,
@@ -64,7 +65,8 @@ export async function runService(options: RunOptions, host: ServiceProcess = pro
   host.on('SIGHUP', ignoreOutputErrors);
   tuneRuntime({ setsFlags: !options.isShortLived });
   deprioritizeBackgroundThreads();
-  const config = readConfig(options, host);
+  let input: string | undefined;
+  const config = readConfig(options, host, () => (input = readStandardInput()));
   if (config === undefined) return;
   const warnings = [...config.origin.warnings];
   const daemonizes = config.origin.process?.daemonizes === true;
@@ -72,7 +74,7 @@ export async function runService(options: RunOptions, host: ServiceProcess = pro
     if (!daemonizes)
       return fail(host, new ConfigError(['daemonize: needs a configuration file that can be read twice']));
   } else if (daemonizes) {
-    if (!isMainProcess(process.pid, readAncestors(), host.env)) return host.exit(await startDaemon());
+    if (!isMainProcess(process.pid, readAncestors(), host.env)) return host.exit(await startDaemon(input));
     warnings.push('daemonize: is ignored, because this is the main process of a container or a systemd service');
   }
   let nodeId: string;
@@ -105,12 +107,16 @@ export async function runService(options: RunOptions, host: ServiceProcess = pro
   }
 }
 
-function readConfig({ role, configure }: RunOptions, host: ServiceProcess): HyperCacheConfig | undefined {
+function readConfig(
+  { role, configure }: RunOptions,
+  host: ServiceProcess,
+  readInput: () => string,
+): HyperCacheConfig | undefined {
   // Set by the `hypercache` command, whose subcommands all report invalid input with the same exit code.
   const commandName = host.env['HYPERCACHE_COMMAND'];
   try {
     if (['--version', '-v'].includes(host.argv[2])) throw new HelpRequested(VERSION_LINE);
-    return configure?.() ?? loadConfig({ argv: host.argv.slice(2), env: host.env, role, commandName });
+    return configure?.() ?? loadConfig({ argv: host.argv.slice(2), env: host.env, role, commandName, readInput });
   } catch (error) {
     if (error instanceof HelpRequested) {
       host.stdout.write(error.text);

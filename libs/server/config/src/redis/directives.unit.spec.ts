@@ -40,6 +40,20 @@ describe('Redis directives', () => {
     expect(folder.load({ argv: DIRECTIVES.flatMap((line) => flags(`--${line}`)) })).toMatchObject(EXPECTED);
   });
 
+  it('are read from the standard input if the first or the last argument is a dash', () => {
+    const load = (argv: string[], text = DIRECTIVES.join('\n')) =>
+      loadConfig({ argv, env: {}, role: 'standalone', readInput: () => text });
+    const file = folder.write('redis.conf', 'port 1\nmaxclients 5');
+    expect(load(['-'])).toMatchObject({ ...EXPECTED, origin: { file: undefined } });
+    expect(load([file, '-'])).toMatchObject({ network: { respPort: 7000 }, limits: { maxClients: 5 } });
+    expect(load(['-', '--port', '2']).network.respPort).toBe(2);
+    expect(load(['--port', '2', '-'])).toMatchObject({ network: { respPort: 2 }, security: { password: '#012' } });
+    expect(load(['--requirepass', '-']).security.password).toBe('-');
+    expect(load(['-'], 'network: {resp_port: 3}').network.respPort).toBe(3);
+    expect(load(['-'], '').network.respPort).toBe(6379);
+    expect(() => load(['-'], 'port 1\nport')).toThrow('(standard input:2)');
+  });
+
   it('are not expected in a .conf file that holds YAML', () => {
     expect(folder.load(conf('network :\n  resp_port: 1\n')).network.respPort).toBe(1);
   });

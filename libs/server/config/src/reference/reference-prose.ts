@@ -28,6 +28,7 @@ export const REDIS_DIRECTIVES = `## Redis directives
 A redis.conf is recognized by its content and follows Redis's quoting rules. Each directive is also a flag, as in
 \`--save 60 1000\`. The file may also give any setting by its path, as in \`network.http_port 8081\`.
 
+\`hypercache start -\` reads a configuration from the standard input. It overrides a file, and \`CONFIG REWRITE\` does not save it.
 \`hypercache start --version\` prints the line of \`redis-server --version\`, with HyperCache's own version in \`build\`.
 
 | Directive | Effect |

@@ -15,6 +15,8 @@ import { usageMessage } from './usage-message.js';
 export interface CommandLine extends RedisSource {
   /** The value of `--config`, or the first argument. */
   readonly configFile: string | undefined;
+  /** Whether `-` asks for a configuration from the standard input. */
+  readonly readsInput: boolean;
 }
 
 const COMMON_HELP_WIDTH = 80;
@@ -22,8 +24,9 @@ const FULL_HELP_WIDTH = 120;
 const HELP_ALL = ['--help-all', 'print all flags and their variables'] as const;
 const OWN_FLAGS: ReadonlySet<string> = new Set(['config', ...SETTINGS.map((row) => row.flag)]);
 
-/** `argv` begins after the script's name. Throws ConfigError and HelpRequested. */
-export function readCommandLine(argv: readonly string[], role: Role, name = `hypercache-${role}`): CommandLine {
+/** `given` begins after the script's name. Throws ConfigError and HelpRequested. */
+export function readCommandLine(given: readonly string[], role: Role, name = `hypercache-${role}`): CommandLine {
+  const argv = withoutDash(given);
   const firstArgument = argv.length > 0 && !argv[0].startsWith('-') ? argv[0] : undefined;
   const { rest, directives, order } = splitRedisFlags(argv.slice(firstArgument === undefined ? 0 : 1), OWN_FLAGS);
   const options = parse(rest, role, name);
@@ -41,7 +44,14 @@ export function readCommandLine(argv: readonly string[], role: Role, name = `hyp
     warnings: [...own.warnings, ...redis.warnings],
     directives: redis.directives,
     configFile: configFileOf(firstArgument, options['config']),
+    readsInput: argv.length < given.length,
   };
+}
+
+/** As in Redis, `-` is the first or the last argument. Directly after a flag, it is that flag's value. */
+function withoutDash(argv: readonly string[]): readonly string[] {
+  if (argv[0] === '-') return argv.slice(1);
+  return argv.at(-1) === '-' && !/^--[\w-]+$/.test(argv[argv.length - 2]) ? argv.slice(0, -1) : argv;
 }
 
 function parse(argv: readonly string[], role: Role, name: string): Readonly<Record<string, string>> {

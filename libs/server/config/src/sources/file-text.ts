@@ -14,8 +14,8 @@ const LONE_CR = /\r(?!\n)/g;
 const MARK = '\uFEFF';
 const LABELS_BY_MARK: Readonly<Record<string, string>> = { fffe: 'UTF-16LE', feff: 'UTF-16BE' };
 
-/** Throws if the file cannot be read, is too large or is not text. */
-export function readFileText(file: string): FileText {
+/** Throws if the file cannot be read, is too large or is not text. A number is an open descriptor. */
+export function readFileText(file: string | number): FileText {
   const bytes = readBounded(file);
   const label = LABELS_BY_MARK[bytes.toString('hex', 0, 2)] ?? 'UTF-8';
   const decoded = decode(bytes, label);
@@ -28,8 +28,8 @@ export function readFileText(file: string): FileText {
 }
 
 /** Reads in chunks, because a pipe or a device does not report its size. */
-function readBounded(file: string): Buffer {
-  const descriptor = openSync(file, 'r');
+function readBounded(file: string | number): Buffer {
+  const descriptor = typeof file === 'number' ? file : openSync(file, 'r');
   try {
     const chunks: Buffer[] = [];
     const chunk = Buffer.alloc(CHUNK_BYTES);
@@ -41,7 +41,7 @@ function readBounded(file: string): Buffer {
     }
     throw new Error(`it is larger than ${MAX_FILE_BYTES / 2 ** 20} MiB`);
   } finally {
-    closeSync(descriptor);
+    if (descriptor !== file) closeSync(descriptor);
   }
 }
 

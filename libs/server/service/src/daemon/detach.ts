@@ -16,15 +16,16 @@ export function isDaemon(env: Environment): boolean {
   return env[DAEMON_VARIABLE] !== undefined;
 }
 
-/** Returns the exit code for the caller. */
-export async function startDaemon(): Promise<number> {
+/** Returns the exit code for the caller. `input` is the configuration that this process has read from its standard input. */
+export async function startDaemon(input: string | undefined): Promise<number> {
   const daemon = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
     env: { ...process.env, [DAEMON_VARIABLE]: '1' },
-    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+    stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe', 'pipe'],
     detached: true,
     windowsHide: true,
   });
   ignoreOutputErrors();
+  daemon.stdin?.on('error', ignore).end(input);
   daemon.stdout!.on('data', (chunk: Buffer) => process.stdout.write(chunk));
   daemon.stderr!.on('data', (chunk: Buffer) => process.stderr.write(chunk));
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => daemon.kill(signal));
