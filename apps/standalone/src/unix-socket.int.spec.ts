@@ -36,6 +36,23 @@ afterEach(async () => {
 });
 
 it(
+  'refuses a command that is turned off, also within a pipeline and over HTTP',
+  async () => {
+    const { report } = await start('--rename-command', 'INCR', '');
+    expect(await ask({ path }, 'SET k 1', 'SET k 1', 'INCR k', 'MULTI', 'SET k 2', 'INCR k', 'EXEC', 'GET k')).toMatch(
+      /^(?:\+OK\r\n){2}-ERR unknown command.*QUEUED\r\n-ERR unknown command.*EXECABORT.*\$1\r\n1\r/s,
+    );
+    const response = await fetch(`http://127.0.0.1:${report.httpPort}/upstash`, {
+      method: 'POST',
+      headers: { authorization: 'Bearer any' },
+      body: '["INCR","k"]',
+    });
+    expect(await response.text()).toContain('unknown command');
+  },
+  LIMIT_MS,
+);
+
+it(
   'replaces a stale socket, needs the login, has no port with port 0, and is removed at the end',
   async () => {
     const ended = createServer().listen(`${path}2`);

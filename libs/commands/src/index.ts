@@ -24,6 +24,7 @@ export { isScriptCall, type ScriptCallCommand } from './scripting/script-call-co
 export type { RegistryChange, ScriptRegistry } from './scripting/script-registry.js';
 export { changeErrorText } from './store/change-reply.js';
 export { BLIND_SCOPE, keyScopesOf, patternsInStore } from './acl/key-scopes.js';
+export { isForeignName } from './acl/foreign-commands.js';
 export { Permissions } from './acl/permissions.js';
 export type { VisibleKeys } from './acl/visible-keys.js';
 export { parseConfiguredRules } from './acl/read-rules.js';

@@ -87,6 +87,38 @@ it('refuses to start without all keys, and repeats an import that has failed or 
   expect(existsSync(join(folder, 'redis-import.unfinished'))).toBe(false);
 });
 
+it('turns off the commands of rename-command for clients and scripts, but not for its import', async () => {
+  write('dump.rdb', rdbOf({ a: '1', b: '2' }));
+  const names = 'FLUSHALL config SET RESTORE DEL XREAD DEBUG'.split(' ');
+  const flags = names.flatMap((name) => ['--rename-command', name, '']);
+  const refused = [
+    'flushall',
+    'CONFIG GET port',
+    'SET a 3',
+    'CONSISTENCY ONE DEL a',
+    'XREAD STREAMS __changes__:default 0',
+  ];
+  const unknown = expect.stringMatching(/^-ERR unknown command/);
+  const steps: [string, unknown][] = [
+    ...refused.map((command) => [command, unknown]),
+    ['MULTI', 'OK'],
+    ['DEL a', unknown],
+    ['EXEC', expect.stringMatching(/^-EXECABORT/)],
+    ["EVAL return(redis.call('del',KEYS[1])) 1 a", expect.stringContaining('Unknown Redis command')],
+    ["EVAL return(redis.call('flushall')) 0", expect.stringContaining('Unknown Redis command')],
+    ['COMMAND INFO del config|get', [null, null]],
+    ['COMMAND LIST FILTERBY PATTERN flush*', ['flushdb']],
+    ['RENAME b c', 'OK'],
+    ['MGET a b c', ['1', null, '2']],
+  ];
+  expect(
+    await serve(
+      flags,
+      steps.map(([command]) => command),
+    ),
+  ).toEqual(steps.map(([, reply]) => reply));
+});
+
 it('starts empty once a damaged file has been moved away', async () => {
   write('dump.rdb', rdbOf({ a: '1' }).subarray(0, -3));
   await expect(serve([], [])).rejects.toThrow('the file ends before this record does');

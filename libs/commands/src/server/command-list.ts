@@ -38,7 +38,7 @@ function run(context: GatewayContext): void {
   const { reply, request, table } = context;
   const filtered = request.count === 5 && argumentIs(request, 2, 'filterby') ? filterRows(context) : undefined;
   if (request.count !== 2 && filtered === undefined) return void fail(context, 'SYNTAX');
-  const rows = filtered ?? table.all();
+  const rows = (filtered ?? table.all()).filter((row) => !table.isOff(row));
   reply.arrayHeader(rows.length);
   for (const row of rows) reply.bulkText(row.name);
 }

@@ -9,5 +9,6 @@ const MAX_NAME_BYTES = 64;
  */
 export function namedCommand(context: GatewayContext, index: number): CommandRow | undefined {
   if (context.request.lengths[index] > MAX_NAME_BYTES) return undefined;
-  return context.table.byName(argumentText(context.request, index));
+  const command = context.table.byName(argumentText(context.request, index));
+  return command === undefined || context.table.isOff(command) ? undefined : command;
 }

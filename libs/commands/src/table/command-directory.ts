@@ -6,6 +6,8 @@ export interface CommandDirectory {
   /** See `CommandTable.lookup`. */
   lookup(request: Request): CommandRow | undefined;
   byName(name: string): CommandRow | undefined;
+  /** Whether `rename-command` has turned off the command or its container. */
+  isOff(command: CommandRow): boolean;
   all(): readonly CommandRow[];
   topLevel(): readonly CommandRow[];
   subcommands(command: CommandRow): readonly CommandRow[];

@@ -18,7 +18,7 @@ export class CommandTable implements CommandDirectory {
   readonly size: number;
   readonly maxId: number;
   private readonly rows: readonly Command[];
-  private readonly topRows: readonly Command[];
+  private topRows: readonly Command[];
   private readonly subRows: readonly (readonly Command[])[];
   /** For each row, the index of its container's row, or -1. */
   private readonly parents: Int32Array;
@@ -34,6 +34,8 @@ export class CommandTable implements CommandDirectory {
   private readonly slots: Int32Array;
   private readonly mask: number;
   private readonly shortNames: ShortNames;
+  /** The rows of the commands that are turned off, without their subcommands. */
+  private readonly offRows = new Set<number>();
 
   constructor(commands: readonly Command[]) {
     this.rows = commands.toSorted((a, b) => a.id - b.id);
@@ -70,6 +72,24 @@ export class CommandTable implements CommandDirectory {
     return this.shortNames.find(request.buffer, request.offsets[0], request.lengths[0]) ?? this.lookupAny(request);
   }
 
+  /** Hides commands from clients and scripts. {@link lookup} still finds them, because other commands are built on them. */
+  turnOff(names: readonly string[]): void {
+    for (const row of this.topRows) if (names.includes(row.name)) this.offRows.add(this.rowOfId[row.id]);
+    this.topRows = this.topRows.filter((row) => !this.isOff(row));
+  }
+
+  isOff({ id }: CommandRow): boolean {
+    const row = this.rowOfId[id];
+    return this.offRows.has(row) || this.offRows.has(this.parents[row]);
+  }
+
+  /** Like {@link lookup}, for a request of a client or a script. A command that is turned off is unknown. */
+  lookupOffered(request: Request): Command | undefined {
+    const command = this.lookup(request);
+    if (this.offRows.size === 0 || command === undefined) return command;
+    return this.offRows.has(this.firstRowOf(request)) ? undefined : command;
+  }
+
   private lookupAny(request: Request): Command | undefined {
     const { buffer, offsets, lengths } = request;
     const hash = foldedHash(HASH_START, buffer, offsets[0], lengths[0]);
@@ -102,7 +122,7 @@ export class CommandTable implements CommandDirectory {
     return this.rows;
   }
 
-  /** Returns all rows except subcommands, ordered by id. */
+  /** Returns all rows except subcommands and the commands that are turned off, ordered by id. */
   topLevel(): readonly Command[] {
     return this.topRows;
   }
@@ -113,10 +133,12 @@ export class CommandTable implements CommandDirectory {
 
   /** Whether argument 0 names a command that has subcommands. */
   namesContainer(request: Request): boolean {
-    const { buffer, offsets, lengths } = request;
-    const hash = foldedHash(HASH_START, buffer, offsets[0], lengths[0]);
-    const row = this.find(hash, -1, buffer, offsets[0], lengths[0]);
-    return row >= 0 && this.subRows[row].length > 0;
+    const row = this.firstRowOf(request);
+    return row >= 0 && this.subRows[row].length > 0 && !this.offRows.has(row);
+  }
+
+  private firstRowOf({ buffer, offsets, lengths }: Request): number {
+    return this.find(foldedHash(HASH_START, buffer, offsets[0], lengths[0]), -1, buffer, offsets[0], lengths[0]);
   }
 
   private variantOf(row: number, request: Request): Command {

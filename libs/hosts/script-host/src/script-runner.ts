@@ -244,7 +244,7 @@ export class ScriptRunner implements ScriptHost {
     // A command may take long, although it counts as few steps.
     if (this.checkKill()) return undefined;
     if (!this.load(words)) return wholeReply(this.error(TOO_LARGE));
-    const command = this.parts.commands.lookup(request);
+    const command = this.parts.commands.lookupOffered(request);
     if (command === undefined) return wholeReply(this.error(UNKNOWN_COMMAND));
     const refusal = this.refusalOf(command);
     if (refusal !== undefined) return wholeReply(refusal);
@@ -291,7 +291,7 @@ export class ScriptRunner implements ScriptHost {
   checkAccess(words: ScriptWords): ScriptAccess {
     const { request, rights } = this;
     if (!this.load(words)) return 'wrong-arity';
-    const command = this.parts.commands.lookup(request);
+    const command = this.parts.commands.lookupOffered(request);
     if (command === undefined) return 'unknown-command';
     if (!arityMatches(command, request.count)) return 'wrong-arity';
     return rights?.permissions?.denial(command, request, rights.store) === undefined ? 'allowed' : 'denied';

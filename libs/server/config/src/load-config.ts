@@ -23,6 +23,7 @@ import { readDirectives, type RedisSource, settingOf } from './redis/directives.
 import { isDirective } from './redis/names.js';
 import { processDirectivesOf } from './redis/process-directives.js';
 import { redisFilesOf } from './redis/redis-files.js';
+import { turnedOffCommands } from './redis/rename-command.js';
 import { reasonOf } from './sources/system-error.js';
 import { readTreeSource } from './sources/yaml-source.js';
 import { durableSettings } from './relations/store-relations.js';
@@ -65,6 +66,7 @@ export function loadConfig({ argv, env, role, commandName, readInput }: ConfigSo
     ...config.origin,
     isDiskless: role === 'standalone' && !enabled && !hasFolder,
     redisFiles: redisFilesOf(sources),
+    turnedOffCommands: turnedOffCommands(sources.directives),
     process: processDirectivesOf(sources),
   };
   const path = sources.last('aclfile')?.aclFile;

@@ -6,6 +6,7 @@ import { addText } from '../sources/text-value.js';
 import { type Directive, withNamedFiles } from './conf-lines.js';
 import { ALIASES, isDirective, isIgnored, MULTI_WORD, REFUSED } from './names.js';
 import { withNearestValue } from './nearest-values.js';
+import { renameProblem } from './rename-command.js';
 import { unknownDirectiveError, unknownDirectiveWarning } from './unknown-directives.js';
 import { hasInvalidBytes } from './words.js';
 
@@ -61,6 +62,7 @@ function problemOf({ name, words, origin }: Directive): string | undefined {
       ? `${name}: use a class, a hard limit, a soft limit and seconds`
       : undefined;
   }
+  if (name === 'rename-command') return renameProblem(words);
   if (name === 'save') {
     return /^(?:\d+ +\d+(?: +|$))*$/.test(words.join(' '))
       ? undefined

@@ -112,6 +112,7 @@ const COMBINED: readonly string[] = [
   'maxmemory-policy',
   'client-output-buffer-limit',
   'user',
+  'rename-command',
   'include',
   'aclfile',
   'tls-port',
@@ -127,7 +128,6 @@ const NO_REPLICA = 'HyperCache cannot replicate from Redis, and would accept wri
 
 /** Directives that cannot be ignored safely unless they are turned off, each with what to do instead. */
 export const REFUSED: ReadonlyMap<string, string> = new Map([
-  ['rename-command', 'deny the command with ACL rules'],
   ['loadmodule', 'HyperCache has no modules'],
   ['preload-file', 'load that file with hypercache import'],
   ['replicaof', NO_REPLICA],

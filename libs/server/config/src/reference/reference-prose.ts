@@ -57,7 +57,8 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | hide-user-data-from-log | \`yes\` turns off \`logging.include_keys\` |
 | availability-zone | Sets \`cluster.zone\` |
 | slowlog-log-slower-than, slowlog-max-len, their commandlog names, latency-monitor-threshold, tracking-table-max-keys, and the listpack, ziplist and intset limits | Set the matching settings |
-| rename-command, loadmodule, preload-file, replicaof, slaveof, min-replicas-to-write; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
+| rename-command | With \`""\`, turns the command off for clients, scripts and the REST routes that use it. In a cluster, give it to the storage nodes too, because they run scripts. A new name is refused |
+| loadmodule, preload-file, replicaof, slaveof, min-replicas-to-write; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
 | Other Redis directives | Ignored, and named in one warning |
 
 An unknown directive in a file is ignored with a warning, so that the file of a later Redis starts. It is an error in these cases:

@@ -133,6 +133,8 @@ export interface ConfigOrigin {
   readonly redisFiles?: RedisFiles;
   /** Undefined for an embedded server too. */
   readonly process?: ProcessDirectives;
+  /** The commands that `rename-command` turns off, in lower case. */
+  readonly turnedOffCommands?: readonly string[];
   /** Whether the server uses no data folder, and keeps even its stores' definitions, users and settings only in memory. */
   readonly isDiskless?: boolean;
   /** Warnings to log, such as an environment variable that looks like a setting but is not one. */

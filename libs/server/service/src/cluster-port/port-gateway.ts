@@ -72,6 +72,7 @@ export class PortGateway {
     const context = this.contextOf(service);
     const { config, nodeId, stopSignal } = context;
     const commands = new CommandTable(ALL_COMMANDS);
+    commands.turnOff(config.origin.turnedOffCommands ?? []);
     // The port opens once its own node is ready, and does not wait for the others.
     const options = { ...gatewayOptions(context), maxLoadingMs: 0, sentinel: undefined, storageNodeId: service.nodeId };
     const host = new GatewayHost(context, options, commands);

@@ -51,6 +51,10 @@ function makeGateway(context: ServiceContext): GatewayHost {
   context.faults?.attach(host);
   host.onIdLost = (to) => endWithoutId(memberId(context, 'gateway'), context.config.cluster.name, to);
   lifecycle.onStart('start-hosts', 'gateway', async () => host.start());
+  // The import of a first start comes earlier, and may need these commands.
+  lifecycle.onStart('open-listeners', 'rename-command', async () =>
+    commands.turnOff(context.config.origin.turnedOffCommands ?? []),
+  );
   if (context.config.network.reusePort) {
     lifecycle.onStart('open-listeners', 'cluster table', () => waitForTable(context, () => host.routing !== undefined));
   }

@@ -39,6 +39,7 @@ export class StorageModule {}
 function makeStorage(context: ServiceContext): StorageHost {
   const { config, endpoints, lifecycle, health } = context;
   const commands = new CommandTable(ALL_COMMANDS);
+  commands.turnOff(config.origin.turnedOffCommands ?? []);
   const rdbFile = new RdbFileWatch(config.persistence.dataDir);
   const host = new StorageHost(
     { ...context, rdbFile: () => rdbFile.name },

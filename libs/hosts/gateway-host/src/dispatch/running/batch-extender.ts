@@ -43,7 +43,7 @@ export class BatchExtender {
   extend(session: GatewaySession, turnMs: number): boolean {
     if (this.left <= 0) return false;
     const { commands, scanner, router, diagnostics, tracer } = this.parts;
-    const command = commands.lookup(scanner);
+    const command = commands.lookupOffered(scanner);
     if (command === undefined || command.route === 'gateway') return false;
     const kind = this.kinds[command.id];
     if (kind === KINDS.other || !arityMatches(command, scanner.count) || !session.permits(command, scanner))

@@ -107,7 +107,7 @@ export class CommandRunner {
    * `wallMs` are the monotonic and the wall-clock time of the turn.
    */
   run(session: GatewaySession, turnMs: number, wallMs: number): boolean {
-    const command = this.parts.commands.lookup(this.parts.scanner);
+    const command = this.parts.commands.lookupOffered(this.parts.scanner);
     this.extender.close();
     if (this.pipelined.owed > 0 && this.pipelined.take(session, this.order.isGated ? undefined : command, turnMs)) {
       session.countCommand((command as Command).name);
@@ -283,7 +283,7 @@ export class CommandRunner {
     this.parts.diagnostics.countCall(session, wrapper);
     tracer.caller = inner;
     try {
-      this.start(session, this.parts.commands.lookup(scanner), turnMs, wallMs, true);
+      this.start(session, this.parts.commands.lookupOffered(scanner), turnMs, wallMs, true);
     } finally {
       tracer.caller = outer;
     }
@@ -295,7 +295,7 @@ export class CommandRunner {
     const levelFlags = levelFlagsIn(scanner);
     if (levelFlags === undefined) return this.refuse(session, unknownLevelText(scanner, 1), consistency);
     scanner.dropArguments(2);
-    const inner = commands.lookup(scanner);
+    const inner = commands.lookupOffered(scanner);
     if (inner === consistency) return this.refuse(session, NESTED_LEVEL, consistency);
     this.parts.diagnostics.countCall(session, consistency);
     session.levelFlags = levelFlags;
