@@ -119,6 +119,17 @@ it('turns off the commands of rename-command for clients and scripts, but not fo
   ).toEqual(steps.map(([, reply]) => reply));
 });
 
+it('refuses the keys of a server whose Redis files have other names', async () => {
+  const first = ['--dbfilename', 'a.rdb'];
+  expect(await serve(first, ['SET k a'])).toEqual(['OK']);
+  for (const flags of [['--dbfilename', 'b.rdb'], []])
+    await expect(serve(flags, [])).rejects.toThrow('holds the keys of a server with dbfilename "a.rdb". Give');
+  await expect(serve([...first, '--appendfilename', 'b.aof'], [])).rejects.toThrow('appendfilename "appendonly.aof"');
+  // A folder of an earlier release has no record either.
+  rmSync(join(folder, 'redis-file-names'));
+  expect(await serve(['--dbfilename', 'b.rdb'], ['GET k'])).toEqual(['a']);
+});
+
 it('starts empty once a damaged file has been moved away', async () => {
   write('dump.rdb', rdbOf({ a: '1' }).subarray(0, -3));
   await expect(serve([], [])).rejects.toThrow('the file ends before this record does');

@@ -8,10 +8,12 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync 
 import { join } from 'node:path';
 import { Inject, Injectable } from '@nestjs/common';
 import { syncFolder } from '#libs/adapters/disk-files';
+import { isUsed } from '#libs/control/cluster';
 import { GatewayHost } from '#libs/hosts/gateway-host';
 import { LOG_FOLDER, TABLE_FILE } from '#libs/hosts/storage-host';
-import { DEFAULT_REDIS_FILES } from '#libs/server/config';
+import { DEFAULT_REDIS_FILES, type RedisFiles } from '#libs/server/config';
 import { SERVICE_CONTEXT, type ServiceContext, StartError } from '#libs/server/service';
+import { checkOwner, recordOwner } from './folder-owner.js';
 import { findRedisData, type RedisData } from './redis-data.js';
 
 const MARKER_FILE = 'redis-import.unfinished';
@@ -33,12 +35,31 @@ export class FirstStart {
     this.folder = config.persistence.dataDir;
     this.marker = join(this.folder, MARKER_FILE);
     if (config.origin.isDiskless === true) return;
-    lifecycle.onStart('open-folder', "Redis's files", async () => this.plan());
-    lifecycle.onStart('import', "Redis's files", () => this.run());
+    // A server without persistence neither reads nor writes the folder's keys.
+    const files = config.persistence.enabled ? config.origin.redisFiles : undefined;
+    lifecycle.onStart('open-folder', "Redis's files", async () => {
+      if (files !== undefined) checkOwner(this.folder, files);
+      this.plan();
+    });
+    lifecycle.onStart('import', "Redis's files", async () => {
+      await this.run();
+      if (files !== undefined) this.claim(files);
+    });
     lifecycle.onStop('flush', "Redis's files", async () => {
       if (this.isPending) this.mark(this.fingerprint());
     });
     health.addCheck(() => (this.isPending ? "Redis's data is being imported" : undefined));
+  }
+
+  /** A full disk must not stop the start. The next start tries again. */
+  private claim(files: RedisFiles): void {
+    const { config, logger } = this.context;
+    if (!isUsed('folderOwner', config.cluster.featureLevel)) return;
+    try {
+      recordOwner(this.folder, files);
+    } catch (error) {
+      logger.log('WARN', 'PERSISTENCE', 'cannot record dbfilename in the data folder', { error });
+    }
   }
 
   private plan(): void {

@@ -39,6 +39,8 @@ const FEATURES = {
   erasureWithoutHistory: 10,
   /** The frames LEASE and REVOCATIONS, and reads that ask for a lease. */
   hotReads: 10,
+  /** The file `redis-file-names` in a standalone server's data folder. */
+  folderOwner: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 
