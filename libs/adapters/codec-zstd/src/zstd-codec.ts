@@ -1,5 +1,6 @@
+import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { createCCtx, createDCtx, init } from '@bokuweb/zstd-wasm';
+import { createCCtx, createDCtx } from '@bokuweb/zstd-wasm';
 import { assert } from '#libs/foundation/kernel';
 import type { Codec } from '#libs/foundation/ports';
 
@@ -19,26 +20,49 @@ type Buffers = [number, number, number, number, number, number, number];
 /** The functions of zstd.h, and the memory in which they work. */
 interface ZstdModule {
   readonly HEAPU8: Uint8Array;
+  /** Emscripten's hook, through which `init` gets the instance. */
+  instantiateWasm?: (imports: object, receive: (instance: object) => void) => void;
+  init(): void;
   _malloc(bytes: number): number;
   _ZSTD_isError(result: number): number;
   _ZSTD_compress_usingDict(...args: [...Buffers, level: number]): number;
   _ZSTD_decompress_usingDict(...args: Buffers): number;
 }
 
+/** TypeScript declares this global only in its browser libraries. */
+declare const WebAssembly: { instantiate(binary: Uint8Array, imports: object): Promise<{ readonly instance: object }> };
+
 let loaded: Promise<Codec> | undefined;
 
 /** The library has one instance for each process, which all servers in it share. */
 export function loadCodec(): Promise<Codec> {
-  return (loaded ??= init().then(createCodec));
+  return (loaded ??= instantiate().then(createCodec));
+}
+
+/** The library's own `init` never settles if the module cannot be instantiated. */
+async function instantiate(): Promise<ZstdModule> {
+  const library = createRequire(createRequire(import.meta.url).resolve('@bokuweb/zstd-wasm'));
+  const { Module: zstd, waitInitialized } = library('./module.js') as {
+    Module: ZstdModule;
+    waitInitialized: () => Promise<void>;
+  };
+  const binary = await readFile(library.resolve('./zstd.wasm'));
+  await new Promise<void>((resolve, reject) => {
+    zstd.instantiateWasm = (imports, receive) =>
+      void WebAssembly.instantiate(binary, imports)
+        .then(({ instance }) => receive(instance))
+        .then(resolve, reject);
+    zstd.init();
+  });
+  await waitInitialized();
+  return zstd;
 }
 
 /**
  * The library's own wrappers copy the dictionary and allocate the result in each call. That garbage adds tens of MiB to a
  * busy node, so this calls the module behind them.
  */
-function createCodec(): Codec {
-  const library = createRequire(createRequire(import.meta.url).resolve('@bokuweb/zstd-wasm'));
-  const { Module: zstd } = library('./module.js') as { Module: ZstdModule };
+function createCodec(zstd: ZstdModule): Codec {
   const [compressor, decompressor] = [createCCtx(), createDCtx()];
   const [input, output] = [1, 2].map(() => zstd._malloc(BUFFER_BYTES));
   const dictionaries = zstd._malloc(KEPT_DICTIONARIES * DICTIONARY_BYTES);

@@ -1,5 +1,6 @@
 /** How a service is started and signalled as a child process. No shell is involved. */
 import type { ChildProcess } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { compatibilityFlags, NODE_TUNABLES, tuningFlags } from './node-flags.js';
 import { PACKAGE_ROOT, PARENT_GUARD_URL } from './package-paths.js';
@@ -10,7 +11,25 @@ export type ServiceRole = 'coordinator' | 'storage-node' | 'gateway';
 export function serviceArguments(role: ServiceRole | 'standalone', flags: readonly string[]): string[] {
   const program = join(PACKAGE_ROOT, 'dist', 'apps', role, 'src', 'main.js');
   const { node } = process.versions;
-  return [...tuningFlags(node), ...compatibilityFlags(node), '--import', PARENT_GUARD_URL, program, ...flags];
+  return [
+    ...tuningFlags(node),
+    ...compatibilityFlags(node),
+    ...addressSpaceFlags(),
+    '--import',
+    PARENT_GUARD_URL,
+    program,
+    ...flags,
+  ];
+}
+
+/** V8 reserves about 10 GiB of addresses for each WebAssembly module, unless it checks the bounds of each access instead. */
+function addressSpaceFlags(): string[] {
+  try {
+    const isLimited = /^Max address space +\d/m.test(readFileSync('/proc/self/limits', 'utf8'));
+    return isLimited ? ['--disable-wasm-trap-handler'] : [];
+  } catch {
+    return [];
+  }
 }
 
 /** The environment of a service. Tunables that the user has set are kept. */

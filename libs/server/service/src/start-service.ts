@@ -38,7 +38,7 @@ import type { InjectedFaults } from './faults/injected-faults.js';
 import { HttpListener } from './listeners/http-listener.js';
 import { ListenerTls } from './listeners/listener-tls.js';
 import { LoggingBus } from './bus/logging-bus.js';
-import { chooseAddresses, chooseEndpoints } from './listeners/ports.js';
+import { chooseAddresses, chooseEndpoints, StartError } from './listeners/ports.js';
 import { readyReport, type ReadyReport } from './lifecycle/ready-report.js';
 import type { ServiceContext } from './service-context.js';
 import { ServiceHealth } from './lifecycle/service-health.js';
@@ -113,7 +113,7 @@ export async function startService(
   };
   const isStorage = definition.role === 'standalone' || definition.role === 'storage-node';
   const orderedPorts = isStorage ? orderedPortsOf(config, definition, logger) : {};
-  const [digests, codec] = isStorage ? await Promise.all([loadDigests(), loadCodec()]) : [];
+  const [digests, codec] = isStorage ? await Promise.all([loadDigests(), loadCodec()]).catch(failWithoutWasm) : [];
   const order = new SettingOrder(config, definition.role, (message) => logger.log('WARN', 'LIFECYCLE', message));
   const settings = new RuntimeConfig(config, order);
   const timers = new CoalescedTimers();
@@ -238,6 +238,12 @@ function registerLastSteps(
   health.addCheck(() => buses.fault?.());
   lifecycle.onStop('flush', 'tracing', () => telemetry.shutdown());
   lifecycle.onStop('disconnect', 'bus', () => buses.close());
+}
+
+function failWithoutWasm(cause: unknown): never {
+  const advice =
+    'if virtual memory is limited (ulimit -v), raise the limit or set NODE_OPTIONS=--disable-wasm-trap-handler';
+  throw new StartError(`cannot load a WebAssembly module: ${String(cause)}; ${advice}`, { cause });
 }
 
 /** Gateways store nothing but their node id. */
