@@ -71,8 +71,9 @@ function rig({ isJson = false, terminal = {} } = {}) {
         .map(([name, value]) => `hypercache_${name}:${value}\r\n`)
         .join(''),
     'CLUSTER LEADER': () => flat(cluster.leader),
-    'INFO keyspace': () =>
-      '# Keyspace\r\ndb0:keys=15,expires=0\r\ndb3:keys=5,expires=0\r\nstore_other:keys=7,expires=0\r\n',
+    'INFO keyspace': (more) =>
+      '# Keyspace\r\ndb0:keys=15,expires=0\r\ndb3:keys=5,expires=0\r\n' +
+      (more === 'stores' ? '\r\n# Stores\r\nstore_other:keys=7,expires=0\r\n' : ''),
     'INFO hypercache': () => `long_scripts:${cluster.longScripts ?? ''}\r\n`,
     HELLO: () => ['server', 'redis'],
     'HC.BACKUP ARCHIVE': () => null,

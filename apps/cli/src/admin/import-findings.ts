@@ -11,7 +11,7 @@ const ANY_REFUSAL = /^/;
 
 /** It changes the connection's selected database. */
 export async function readImportFindings(gateway: Gateway): Promise<Finding[]> {
-  const keyspace = String((await unlessRefused(gateway.run('INFO', 'keyspace'), ANY_REFUSAL)) ?? '');
+  const keyspace = String((await unlessRefused(gateway.run('INFO', 'keyspace', 'stores'), ANY_REFUSAL)) ?? '');
   const findings: Finding[] = [];
   for (const [, database, store] of keyspace.matchAll(/^(?:db(\d+)|store_(.+)):keys=[1-9]/gm)) {
     const marker = gateway.run('SELECT', store ?? database).then(() => gateway.run('EXISTS', FIRST_MARKER));

@@ -58,7 +58,10 @@ export async function readStores(gateway: Gateway): Promise<Store[]> {
 
 /** The `items` of STORE INFO include replicas, whereas INFO counts each key once. Null if INFO is refused. */
 async function readKeyCounts(gateway: Gateway): Promise<Map<string, number> | null> {
-  const reply = await unlessRefused(gateway.run('INFO', 'keyspace'), /^(NOPERM|CLUSTERDOWN|TIMEOUT|TRYAGAIN)\b/);
+  const reply = await unlessRefused(
+    gateway.run('INFO', 'keyspace', 'stores'),
+    /^(NOPERM|CLUSTERDOWN|TIMEOUT|TRYAGAIN)\b/,
+  );
   if (reply === undefined) return null;
   const counts = new Map<string, number>();
   const first = await firstStore(gateway);

@@ -580,7 +580,9 @@ describe('INFO', () => {
     ]) {
       expect(text).toContain(`${line}\r\n`);
     }
-    expect(text).toMatch(/db0:keys=4,expires=2,.*\r\ndb1:keys=3,expires=1,.*\r\nstore_sessions:keys=7,expires=1,/);
+    expect(text).toMatch(
+      /db0:keys=4,expires=2,.*\r\ndb1:keys=3,expires=1,.*\r\n\r\n# Stores\r\nstore_sessions:keys=7,expires=1,/,
+    );
     expect(text).toContain('used_memory_store_sessions:48576\r\n');
     expect(text).toContain('maxmemory_policy:volatile-lru\r\n');
     expect(bench.gateway.info.render('nonsense')).toEqual([]);

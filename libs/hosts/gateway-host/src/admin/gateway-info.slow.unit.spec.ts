@@ -17,7 +17,7 @@ describe('INFO keyspace', () => {
     const fill = ['hset', 'h', ...manyKeys(count).flatMap((name) => [name, 'v'])];
     const expectAfter = (expected: string, ...commands: (string | string[])[]): void => {
       expect(call(...commands)).not.toMatch(/^-/m);
-      const rows = call('info keyspace').matchAll(/^(\w+):.*subexpiry=(\d+)/gm);
+      const rows = call('info keyspace stores').matchAll(/^(\w+):.*subexpiry=(\d+)/gm);
       expect(Array.from(rows, ([, name, hashes]) => `${name}=${hashes}`).join()).toBe(expected);
     };
     expectAfter('db0=0', fill);
@@ -74,7 +74,9 @@ describe('INFO keyspace', () => {
       ...fill(() => 900),
     );
     cluster.advance(2_000);
-    const [mixed, single, other] = Array.from(call('info keyspace').matchAll(/avg_ttl=(\d+)/g), ([, ms]) => Number(ms));
+    const [mixed, single, other] = Array.from(call('info keyspace stores').matchAll(/avg_ttl=(\d+)/g), ([, ms]) =>
+      Number(ms),
+    );
     expect(mixed / 198_000).toBeCloseTo(1, 1);
     expect([single, other]).toEqual([48_000, 898_000]);
   });
@@ -85,11 +87,12 @@ describe('INFO keyspace', () => {
     call('store create web replicas 3');
     cluster.advance(3_000);
     call('select web', ...sets(60));
-    expect(call('info keyspace')).toContain('store_web:keys=60,');
+    expect(call('info keyspace')).not.toContain('store_');
+    expect(call('info stores')).toContain('store_web:keys=60,');
     cluster.advance(600);
     cluster.cutOff('s1', true);
     cluster.advance(6_000);
-    expect(call('info keyspace')).toContain('store_web:keys=60,');
+    expect(call('info stores')).toContain('store_web:keys=60,');
   });
 
   it('does not wait long for a node that has just failed, nor at all once that is known', () => {

@@ -8,7 +8,7 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
 import { ClientMemory } from './info/client-memory.js';
 import { commandSection, errorSection, latencySection } from './info/command-sections.js';
-import { keyCount, keyspaceSection } from './info/keyspace-section.js';
+import { keyCount, keyspaceSection, storesSection } from './info/keyspace-section.js';
 import { MemorySection, scriptRows, withHuman } from './info/memory-section.js';
 import { modulesSection } from './info/modules-section.js';
 import { persistenceSection } from './info/persistence-section.js';
@@ -17,7 +17,7 @@ import { type Rows, sumOf } from './info/rows.js';
 import { StatsSection, type StatsSectionParts } from './info/stats-section.js';
 import type { NodeStats, StorageReports } from './storage-reports.js';
 
-const SECTIONS_WITH_TOTALS = new Set(['memory', 'persistence', 'stats', 'CPU', 'keyspace']);
+const SECTIONS_WITH_TOTALS = new Set(['memory', 'persistence', 'stats', 'CPU', 'keyspace', 'stores']);
 
 type Mode = GatewayClusterView['mode'];
 
@@ -60,13 +60,23 @@ export class GatewayInfo implements ServerInfo {
     ['latencystats', (_, latencies) => latencySection(latencies)],
     ['cluster', (_nodes, _latencies, { mode }) => [['cluster_enabled', Number(mode === 'cluster')]]],
     ['keyspace', (nodes, _, { ownStore }) => keyspaceSection(nodes, this.parts.stores(), ownStore)],
+    ['stores', (nodes, _, { ownStore }) => (ownStore ? [] : storesSection(nodes, this.parts.stores()))],
     ['hypercache', (_nodes, _, { ownStore }) => [...this.hypercache(), ...(ownStore ? [] : this.access())]],
   ]);
   readonly sections = [...this.renderers.keys()];
   readonly defaultSections = this.sections.filter(
     (section) => section !== 'commandstats' && section !== 'latencystats',
   );
-  readonly storageSections = ['memory', 'persistence', 'stats', 'replication', 'CPU', 'latencystats', 'keyspace'];
+  readonly storageSections = [
+    'memory',
+    'persistence',
+    'stats',
+    'replication',
+    'CPU',
+    'latencystats',
+    'keyspace',
+    'stores',
+  ];
   private readonly memory = new MemorySection();
   private readonly stats: StatsSection;
   private readonly clientMemory: ClientMemory;

@@ -268,7 +268,9 @@ describe('the server that a confined user sees', () => {
     expect(ann.call(['eval', "return redis.call('info', 'memory', 'keyspace')", '0'])).toMatch(
       /allkeys-lru.*Keyspace\r\ndb0:keys=1,[^\n]*\ndb2:keys=2,[^\n]*\n\r\n$/s,
     );
-    expect(admin.call('info keyspace')).toMatch(/db0:keys=3.*db7:keys=1.*store_billing:keys=3.*store_other:keys=1/s);
+    expect(admin.call('info keyspace stores')).toMatch(
+      /db0:keys=3.*db7:keys=1.*store_billing:keys=3.*store_other:keys=1/s,
+    );
   });
 
   it('has the same databases in a script as outside', () => {

@@ -5,29 +5,40 @@ type Counts = readonly [keys: number, expiring: number, expiringHashes: number, 
 
 const NO_KEYS: Counts = [0, 0, 0, 0];
 
-/**
- * INFO keyspace: the databases of the store `default`, then the other stores. A confined user sees only the databases of
- * its own store. Each key counts once.
- */
+/** INFO keyspace: the databases of the store `default`, or of a confined user's own store. Each key counts once. */
 export function keyspaceSection(nodes: readonly MemberStats[], stores: readonly TableStore[], ownStore?: string): Rows {
-  const row = (name: string, count: (node: MemberStats) => Counts): Rows => {
-    const counts = nodes.map(count);
-    const [keys, expires, hashes] = [0, 1, 2].map((at) => sumOf(counts, (each) => each[at]));
-    // A node whose sample has missed the database reports a time of 0.
-    const sampled = counts.filter(([, , , ttlMs]) => ttlMs > 0);
-    const weight = sumOf(sampled, ([, expiring]) => expiring);
-    const ttl = weight === 0 ? 0 : Math.round(sumOf(sampled, ([, expiring, , ttlMs]) => (expiring / weight) * ttlMs));
-    return keys === 0 ? [] : [[name, `keys=${keys},expires=${expires},avg_ttl=${ttl},subexpiry=${hashes}`]];
-  };
-  const first = stores.find(({ name }) => name === (ownStore ?? DEFAULT_STORE_NAME));
-  if (first === undefined) return [];
-  const others = ownStore === undefined ? stores.filter((store) => store !== first) : [];
-  const byNode = new Map(nodes.map((node) => [node, byDatabase(node, first)]));
-  const length = Math.max(0, ...[...byNode.values()].map((counts) => counts.length));
-  return [
-    ...Array.from({ length }, (_, db) => row(`db${db}`, (node) => byNode.get(node)?.[db] ?? NO_KEYS)).flat(),
-    ...others.flatMap((store) => row(`store_${store.name}`, (node) => inStore(node, store))),
-  ];
+  const store = stores.find(({ name }) => name === (ownStore ?? DEFAULT_STORE_NAME));
+  if (store === undefined) return [];
+  const byNode = nodes.map((node) => byDatabase(node, store));
+  const length = Math.max(0, ...byNode.map((counts) => counts.length));
+  return Array.from({ length }, (_, db) =>
+    row(
+      `db${db}`,
+      byNode.map((counts) => counts[db] ?? NO_KEYS),
+    ),
+  ).flat();
+}
+
+/** INFO stores: the named stores. Monitors take each line of INFO keyspace for a numbered database. */
+export function storesSection(nodes: readonly MemberStats[], stores: readonly TableStore[]): Rows {
+  return stores
+    .filter(({ name }) => name !== DEFAULT_STORE_NAME)
+    .flatMap((store) =>
+      row(
+        `store_${store.name}`,
+        nodes.map((node) => inStore(node, store)),
+      ),
+    );
+}
+
+/** Adds up the nodes' counts. Returns no row if there are no keys. */
+function row(name: string, counts: readonly Counts[]): Rows {
+  const [keys, expires, hashes] = [0, 1, 2].map((at) => sumOf(counts, (each) => each[at]));
+  // A node whose sample has missed the database reports a time of 0.
+  const sampled = counts.filter(([, , , ttlMs]) => ttlMs > 0);
+  const weight = sumOf(sampled, ([, expiring]) => expiring);
+  const ttl = weight === 0 ? 0 : Math.round(sumOf(sampled, ([, expiring, , ttlMs]) => (expiring / weight) * ttlMs));
+  return keys === 0 ? [] : [[name, `keys=${keys},expires=${expires},avg_ttl=${ttl},subexpiry=${hashes}`]];
 }
 
 /** Returns the keys of a store in all of its databases. Each key counts once. */
