@@ -92,6 +92,13 @@ export class PartitionEntries {
     return count;
   }
 
+  expiringCount(partition: number, database: number): number {
+    let count = 0;
+    for (const shard of this.state.shardsOf(partition))
+      count += this.entries.expiringCounts.of(shard / SHARD_WORDS, database);
+    return count;
+  }
+
   /** Whether a new entry may be refused for lack of addresses. */
   isFull(partition: number): boolean {
     const { state, pages } = this.parts;
@@ -152,6 +159,7 @@ export class PartitionEntries {
     state.assignGroup(partition);
     if (state.count === count) return true;
     entries.databaseCounts.growTo(state.count);
+    entries.expiringCounts.growTo(state.count);
     activePolicy.shardsAdded();
     return true;
   }

@@ -589,6 +589,8 @@ export class StoreEngine {
 
   /** Returns the databases that have entries, in ascending order. */
   databases(): readonly number[] {
+    // This call frees the counts of the databases that no longer have expiring entries.
+    this.entries.expiringCounts.used();
     return this.entries.databaseCounts.used();
   }
 
@@ -604,9 +606,11 @@ export class StoreEngine {
     return this.partitions.isFull(partition);
   }
 
-  /** Returns the number of entries in a partition that have an expiry. */
-  expiringCount(partition: number): number {
-    return this.state.total(partition, EXPIRING);
+  /** Returns the number of entries in a partition that have an expiry, optionally for one database only. */
+  expiringCount(partition: number, database: number = ALL_DATABASES): number {
+    return database === ALL_DATABASES
+      ? this.state.total(partition, EXPIRING)
+      : this.partitions.expiringCount(partition, database);
   }
 
   /** The number of entries in all partitions that have an expiry. */

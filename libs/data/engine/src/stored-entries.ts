@@ -68,6 +68,8 @@ export class StoredEntries {
   placements = 0;
   /** Per shard and database. */
   readonly databaseCounts: DatabaseCounts;
+  /** The same for the entries with an expiry. */
+  readonly expiringCounts: DatabaseCounts;
   readonly dictionaries: Dictionaries;
 
   private readonly maxLoggedBytes: number;
@@ -89,6 +91,7 @@ export class StoredEntries {
   ) {
     this.maxLoggedBytes = Math.min(MAX_LOGGED_BYTES, Math.floor(log.pageBytes / PAGE_SHARE));
     this.databaseCounts = new DatabaseCounts(state.count);
+    this.expiringCounts = new DatabaseCounts(state.count);
     this.dictionaries = new Dictionaries(budget);
   }
 
@@ -165,6 +168,7 @@ export class StoredEntries {
       this.expiring++;
       this.expiringPayloadBytes += header.keyLength + header.valueLength;
       this.state.words[shard + EXPIRING]++;
+      this.expiringCounts.add(shard / SHARD_WORDS, header.database, 1);
       this.heap.add(shard, address >>> PAGE_SHIFT, header.expiresAtMs);
     } else if (header.type !== VALUE_TYPE.STRING) this.persistentCollections++;
     return true;
@@ -554,5 +558,6 @@ export class StoredEntries {
     this.expiring--;
     this.expiringPayloadBytes -= header.keyLength + header.valueLength;
     this.state.words[shard + EXPIRING]--;
+    this.expiringCounts.add(shard / SHARD_WORDS, header.database, -1);
   }
 }

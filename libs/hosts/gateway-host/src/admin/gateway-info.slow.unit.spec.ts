@@ -58,6 +58,25 @@ describe('INFO keyspace', () => {
     expect(call('info keyspace')).not.toContain('db');
   });
 
+  it('counts the expiring keys of each database exactly', () => {
+    const cluster = formed();
+    const { call } = cluster.client();
+    const expiresAfter = (...commands: (string | string[])[]): string[] =>
+      call(...commands, 'info keyspace').match(/db\d+:keys=\d+,expires=\d+/g);
+    const cached = manyKeys(90).map((key) => `set ${key} v ex 1000`);
+    expect(expiresAfter(...cached, 'select 1', ...sets(60))).toEqual([
+      'db0:keys=90,expires=90',
+      'db1:keys=60,expires=0',
+    ]);
+    const [a, b, c] = manyKeys(3);
+    expect(expiresAfter(`pexpire ${a} 500`, `del ${b}`, 'select 0', `persist ${c}`, `move ${b} 1`)).toEqual([
+      'db0:keys=89,expires=88',
+      'db1:keys=60,expires=2',
+    ]);
+    cluster.advance(2_000);
+    expect(expiresAfter('flushdb', 'set k v')).toEqual(['db0:keys=1,expires=0', 'db1:keys=59,expires=1']);
+  });
+
   it('estimates the mean time to live of each database and store', () => {
     const cluster = formed();
     const { call } = cluster.client();

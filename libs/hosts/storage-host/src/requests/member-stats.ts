@@ -141,10 +141,7 @@ function servedKeys(store: StoreShards, ownership: PartitionOwnership): StorageD
   return { storeId: store.definition.id, keys, expiringKeys, expiringHashes };
 }
 
-/**
- * Counts the served keys by database. The engine counts expiries per shard, so each database gets a share in proportion
- * to its keys. The result is exact for a shard whose keys are in one database.
- */
+/** Counts the served keys by database. */
 function countDatabases(
   store: StoreShards | undefined,
   ownership: PartitionOwnership,
@@ -154,19 +151,19 @@ function countDatabases(
   const [hashes, expiring] = [[...keys], [...keys]];
   for (let partition = 0; store !== undefined && partition < ownership.partitionCount; partition++) {
     if (!ownership.decides(partition, store.factor) || store.count(partition) === 0) continue;
-    const share = expiringCount(store, partition) / store.count(partition);
     for (const database of databases) {
       const count = store.keyCount(partition, database);
       keys[database] += count;
-      expiring[database] += count * share;
+      // Keys that are between partitions are left out of `count` only.
+      expiring[database] += Math.min(count, expiringCount(store, partition, database));
       hashes[database] += store.engine.expiringHashes.count(partition, database);
     }
   }
-  return { keys, expiring: expiring.map(Math.round), hashes };
+  return { keys, expiring, hashes };
 }
 
-function expiringCount({ engine, tier }: StoreShards, partition: number): number {
-  return engine.expiringCount(partition) + (tier?.keys.expiringCount(partition) ?? 0);
+function expiringCount({ engine, tier }: StoreShards, partition: number, database?: number): number {
+  return engine.expiringCount(partition, database) + (tier?.keys.expiringCount(partition, database) ?? 0);
 }
 
 function servedSequences(stores: NodeStores, ownership: PartitionOwnership): number {
