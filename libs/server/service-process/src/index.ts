@@ -6,6 +6,7 @@ export {
   type EmbeddedReport,
   type EmbeddedRequest,
 } from './embedded-messages.js';
+export { lostTerminalCloser } from './lost-terminal.js';
 export { compatibilityFlags, NODE_FLAGS, NODE_TUNABLES } from './node-flags.js';
 export { PACKAGE_ROOT, PARENT_GUARD_URL } from './package-paths.js';
 export { serviceArguments, serviceEnvironment, signalProcess, type ServiceRole } from './service-process.js';

@@ -13,6 +13,7 @@ import {
   type Environment,
   type HyperCacheConfig,
 } from '#libs/server/config';
+import { lostTerminalCloser } from '#libs/server/service-process';
 import { createLogger, type PinoLogger } from '#libs/adapters/logger-pino';
 import { collectGarbage, deprioritizeBackgroundThreads, tuneRuntime } from '#libs/adapters/runtime-node';
 import { GATEWAY_DEFAULTS } from '#libs/hosts/gateway-host';
@@ -63,6 +64,7 @@ const START_WAIT_MS = { standalone: 60_000, member: 5_000 } as const;
 
 export async function runService(options: RunOptions, host: ServiceProcess = process): Promise<void> {
   host.on('SIGHUP', ignoreOutputErrors);
+  host.on('exit', lostTerminalCloser());
   tuneRuntime({ setsFlags: !options.isShortLived });
   deprioritizeBackgroundThreads();
   let input: string | undefined;
