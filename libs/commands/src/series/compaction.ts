@@ -46,10 +46,11 @@ export function keptTime(): number {
   return time;
 }
 
-/** As in Redis, a change among the samples that precede a rule makes all samples of their bucket count. */
+/** As in Redis, a late sample or a removal in the bucket in which a rule began makes all samples of that bucket count. */
 export function includeSkipped(mutation: Mutation, from: number, to: number): void {
   const { settings } = series;
-  const isChanged = (rule: Rule): boolean => from <= rule.skippedTime && to >= bucketStart(rule, rule.skippedTime);
+  const isChanged = (rule: Rule): boolean =>
+    rule.skippedTime >= Math.max(0, bucketStart(rule, from)) && to >= bucketStart(rule, rule.skippedTime);
   if (!settings.rules.some(isChanged)) return;
   settings.rules = settings.rules.map((rule) => (isChanged(rule) ? { ...rule, skippedTime: -1 } : rule));
   series.putSettings(mutation);

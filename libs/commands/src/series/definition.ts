@@ -25,7 +25,7 @@ const FIXED_BYTES = 42;
 export interface Rule extends BucketGrid {
   readonly destination: string;
   readonly aggregator: Aggregator;
-  /** The newest timestamp when the rule was created, or -1. Its bucket leaves out the samples up to it, until one of them changes. */
+  /** The newest timestamp when the rule was created, or -1. Its bucket leaves out the samples up to it, until a change other than an append. */
   readonly skippedTime: number;
 }
 

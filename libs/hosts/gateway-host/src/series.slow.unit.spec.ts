@@ -184,6 +184,15 @@ describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
     ]);
   });
 
+  it.each([
+    ['a late sample in its closed bucket', ['TS.ADD a 25 1', 'TS.ADD a 17 1'], '3'],
+    ['a late sample in its open bucket', ['TS.ADD a 18 1', 'TS.ADD a 17 1', 'TS.ADD a 25 1'], '4'],
+    ['a removal from its bucket', ['TS.ADD a 17 1', 'TS.ADD a 25 1', 'TS.DEL a 17 17'], '2'],
+  ])('counts a sample before a rule after %s', (_, changes, total) => {
+    rig.run('TS.CREATE a', 'TS.MADD a 1 1 a 2 2 a 15 1', ...RULE.slice(1), 'TS.ADD a 3 4', 'TS.ADD a 16 1');
+    expect(last(...changes, 'TS.RANGE b - +').join(' ')).toBe(`0,7 10,${total}`);
+  });
+
   it('keeps a rule through renames, and ends it with either key', () => {
     rig.run(...RULE, 'TS.ADD a 1 1', 'RENAME a x', 'RENAMENX b {x}y', 'COPY x copy', 'TS.ADD copy 2 50');
     expect(last('TS.ADD x 10 2', 'TS.ADD copy 10 1', 'TS.RANGE {x}y - +')).toEqual([[0, '1']]);
