@@ -10,8 +10,8 @@ import { Bucket } from './aggregators.js';
 import { Samples } from './chunk-codec.js';
 import { decodeLabels, type Labels } from './definition.js';
 import { Query, type Reducer } from './parse-query.js';
-import { type Rows, rowWidth } from './read-range.js';
-import { writeLabels, writeRows } from './series-command.js';
+import { fillGaps, type Rows, rowWidth } from './read-range.js';
+import { messageOf, writeLabels, writeRows } from './series-command.js';
 
 const HIDDEN_KEYS =
   "NOPERM TSDB: current user doesn't have read permission to one or more keys that match the specified filter";
@@ -71,10 +71,16 @@ export function finishSeries(parts: Uint8Array, isShown: (key: Uint8Array) => bo
   reply.version = version;
   if (!found.every(([key]) => isShown(key))) return (reply.error(HIDDEN_KEYS), reply.written());
   const query = new Query(requestOfWords(words));
-  const each = found.map(([key, labels, rows]) => ({
+  let filled: readonly ArrayLike<number>[] = found.map(([, , rows]) => new Float64Array(new Uint8Array(rows).buffer));
+  try {
+    filled = fillGaps(filled, query);
+  } catch (error) {
+    return (reply.error(messageOf(error)), reply.written());
+  }
+  const each = found.map(([key, labels], nth) => ({
     name: textOf(key),
     labels: decodeLabels(labels),
-    rows: new Float64Array(new Uint8Array(rows).buffer),
+    rows: filled[nth],
   }));
   const results = query.group === undefined ? sorted(each) : sorted(grouped(sorted(each), query, query.group));
   if (version === 3) reply.mapHeader(results.length);

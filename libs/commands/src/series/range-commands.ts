@@ -7,7 +7,7 @@ import type { Outcome } from '../table/command.js';
 import type { Sample } from './aggregators.js';
 import { readOpenBuckets, readStep } from './link-steps.js';
 import { asksLatest, Query } from './parse-query.js';
-import { readRange, type Rows, rowWidth } from './read-range.js';
+import { fillGaps, readRange, type Rows, rowWidth } from './read-range.js';
 import {
   AFTER_COMPACTIONS,
   defineSeriesCommand,
@@ -79,5 +79,5 @@ export function rowsOf(query: Query, latest?: Sample, maxNumbers?: number): Rows
 }
 
 export function writeRange(reply: ReplyWriter, query: Query, latest?: Sample): void {
-  writeRows(reply, rowsOf(query, latest), rowWidth(query), query.isGet);
+  writeRows(reply, fillGaps([rowsOf(query, latest)], query)[0], rowWidth(query), query.isGet);
 }

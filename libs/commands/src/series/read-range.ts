@@ -2,11 +2,14 @@
 import { errorText } from '#libs/foundation/kernel';
 import { type Aggregator, Bucket, type BucketGrid, bucketStart, type Sample } from './aggregators.js';
 import { type Direction, SampleCursor } from './sample-cursor.js';
-import { MAX_TIME, SeriesError } from './series-type.js';
+import { MAX_TIME, SeriesError, tsdbError } from './series-type.js';
 import type { Series } from './series.js';
 
-/** Bounds the memory of one command's results, which EMPTY can make far larger than the series. */
+/** Bounds the memory of one command's results, which several aggregators can make far larger than the series. */
 export const MAX_RESULT_NUMBERS = 2 ** 25;
+/** Bounds the work of one command for EMPTY, which does not depend on the size of its series. */
+const MAX_EMPTY_VALUES = 2 ** 20;
+const GAP_NUMBERS = 6;
 
 export interface Aggregation extends BucketGrid {
   readonly aggregators: readonly Aggregator[];
@@ -25,7 +28,11 @@ export interface RangeQuery {
   readonly aggregation?: Aggregation | undefined;
 }
 
-/** The rows of a result, one after another. Each has a timestamp, and a value for each aggregator or else one. */
+/**
+ * The rows of a result, one after another. Each has a timestamp, and a value for each aggregator or else one.
+ * Until {@link fillGaps}, a gap stands for consecutive buckets without samples. It has their negated count, the start of the
+ * first one, and the time and value of the numbers before and after them. A missing number has the value NaN.
+ */
 export type Rows = number[];
 
 export interface RangeSource {
@@ -55,6 +62,42 @@ export function readRange(source: RangeSource, query: RangeQuery, maxNumbers = M
   return read.rows;
 }
 
+/** Builds the empty buckets of all results of a command. Throws SeriesError, before it builds any, if they are too many. */
+export function fillGaps(results: readonly ArrayLike<number>[], query: RangeQuery): readonly ArrayLike<number>[] {
+  const { aggregation, direction } = query;
+  if (aggregation?.reportsEmpty !== true) return results;
+  const { aggregators, bucketMs, offsetMs } = aggregation;
+  const width = rowWidth(query);
+  let count = 0;
+  for (const rows of results)
+    for (let at = 0; at < rows.length; at += rows[at] < 0 ? GAP_NUMBERS : width) count -= Math.min(0, rows[at]);
+  if (count * aggregators.length > MAX_EMPTY_VALUES) {
+    throw tsdbError(
+      `the reply would have more than ${MAX_EMPTY_VALUES} values of empty buckets: use COUNT, a shorter period or longer buckets`,
+    );
+  }
+  const empty = new Bucket(aggregators);
+  empty.clear();
+  return results.map((rows) => {
+    const filled: Rows = [];
+    for (let at = 0; at < rows.length; at += rows[at] < 0 ? GAP_NUMBERS : width) {
+      if (rows[at] >= 0) {
+        for (let i = at; i < at + width; i++) filled.push(rows[i]);
+        continue;
+      }
+      const [before, after] = [at + 2, at + 4].map((i) => ({ time: rows[i], value: rows[i + 1] }));
+      for (let nth = 0, start = rows[at + 1]; nth < -rows[at]; nth++, start += direction * bucketMs) {
+        filled.push(start + offsetMs);
+        for (const aggregator of aggregators) {
+          if (aggregator === 'twa') filled.push(empty.timeWeighted(start, start + bucketMs, before, after));
+          else filled.push(aggregator === 'last' ? before.value : empty.valueOf(aggregator));
+        }
+      }
+    }
+    return filled;
+  });
+}
+
 class RangeRead {
   readonly rows: Rows = [];
   private rowCount = 0;
@@ -64,6 +107,8 @@ class RangeRead {
   private readonly isFiltered: boolean;
   /** Whether the cursor stands at a sample. */
   private hasSample: boolean;
+  /** The last result of {@link around}. It keeps each bucket of a long run of NaN from searching the whole run. */
+  private near: { readonly before: Sample | undefined; readonly after: Sample | undefined } | undefined;
 
   constructor(
     private readonly query: RangeQuery,
@@ -92,7 +137,6 @@ class RangeRead {
     const { aggregators, bucketMs, offsetMs, reportsEmpty } = aggregation;
     const { direction, count } = this.query;
     const bucket = new Bucket(aggregators);
-    if (reportsEmpty) this.checkSize(Math.min(count, (this.to - this.from) / bucketMs) * rowWidth(this.query));
     let start = bucketStart(aggregation, direction === 1 ? this.from : this.to);
     for (; this.from <= this.to && this.rowCount < count; start += direction * bucketMs) {
       if (reportsEmpty ? start > this.to || start + bucketMs <= this.from : !this.isInRange()) return;
@@ -101,7 +145,24 @@ class RangeRead {
       if (!reportsEmpty && !aggregators.some((aggregator) => bucket.hasSamplesFor(aggregator))) continue;
       const row = this.beginRow(Math.max(0, start + offsetMs));
       for (const aggregator of aggregators) row.push(this.valueOf(bucket, aggregator, start, start + bucketMs));
+      if (reportsEmpty) start += direction * bucketMs * this.addGap(aggregation, start + direction * bucketMs);
     }
+  }
+
+  /** Adds the buckets from `start` until that of the next sample, or the last one of the period. Returns their number. */
+  private addGap(aggregation: Aggregation, start: number): number {
+    const { aggregators, bucketMs } = aggregation;
+    const { direction } = this.query;
+    const next = this.isInRange() ? cursor.samples.times[cursor.index] : direction === 1 ? this.to : this.from;
+    const distance = direction * (bucketStart(aggregation, next) - start);
+    const count = Math.min(Math.round(distance / bucketMs), this.query.count - this.rowCount);
+    if (count <= 0) return 0;
+    const isNeeded = aggregators.includes('last') || aggregators.includes('twa');
+    this.rows.push(-count, start);
+    for (const sample of isNeeded ? [this.before(start), this.around(start).after] : [undefined, undefined])
+      this.rows.push(sample?.time ?? 0, sample?.value ?? Number.NaN);
+    this.rowCount += count;
+    return count;
   }
 
   private isInRange(): boolean {
@@ -136,21 +197,26 @@ class RangeRead {
     if (aggregator === 'last' && bucket.count === 0) return this.before(start)?.value ?? Number.NaN;
     if (aggregator !== 'twa') return bucket.valueOf(aggregator);
     const from = Math.max(start, this.query.from);
-    const after = neighbours.numberFrom(Math.min(end, this.query.to + 1), 1);
-    return bucket.timeWeighted(from, Math.min(end, this.query.to), this.before(from), after);
+    const before = this.before(from);
+    const { after } = this.around(Math.min(end, this.query.to + 1));
+    return bucket.timeWeighted(from, Math.min(end, this.query.to), before, after);
   }
 
   private before(time: number): Sample | undefined {
-    const sample = neighbours.numberFrom(time - 1, -1);
+    const sample = this.around(time).before;
     return sample !== undefined && sample.time >= this.earliest ? sample : undefined;
   }
 
-  private checkSize(numbers: number): void {
-    if (numbers >= this.maxNumbers) throw new SeriesError(errorText('REPLY_OVER_LIMIT'));
+  /** Returns the last number before a time, and the first one from that time on. */
+  private around(time: number): NonNullable<RangeRead['near']> {
+    const { near } = this;
+    if (near !== undefined && time > (near.before?.time ?? -Infinity) && time <= (near.after?.time ?? Infinity))
+      return near;
+    return (this.near = { before: neighbours.numberFrom(time - 1, -1), after: neighbours.numberFrom(time, 1) });
   }
 
   private beginRow(time: number): Rows {
-    this.checkSize(this.rows.length);
+    if (this.rows.length >= this.maxNumbers) throw new SeriesError(errorText('REPLY_OVER_LIMIT'));
     this.rowCount++;
     this.rows.push(time);
     return this.rows;

@@ -1,6 +1,5 @@
 // Time series through a gateway: their replies, labels, rules, and what they share with other types.
 import { MODULE_FORMATS } from '#libs/commands';
-import { errorText } from '#libs/foundation/kernel';
 import { decodeReply } from '#libs/protocol/resp';
 import { encodePayload, fetchKeys } from '#libs/protocol/rdb';
 import { changesOf, commandsOf, FEED } from './change-feed/read-model.support.spec.js';
@@ -20,6 +19,7 @@ const gauge = (key: string, from: number, count: number): string[] => [
     (20 + 3 * Math.sin((from + i) / 90)).toFixed(2),
   ]).flat(),
 ];
+const TOO_MANY_EMPTY = /^-ERR TSDB: the reply would have more than 1048576 values of empty buckets/;
 const RULE = ['TS.CREATE a', 'TS.CREATE b LABELS kind total', 'TS.CREATERULE a b AGGREGATION sum 10'];
 
 describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
@@ -64,8 +64,22 @@ describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
 
   it('refuses more empty buckets than a reply can hold', () => {
     rig.run('TS.ADD s 1 1', 'TS.ADD s 1700000000000 1');
-    expect(last('TS.RANGE s - + AGGREGATION sum 1 EMPTY')).toBe(`-${errorText('REPLY_OVER_LIMIT')}`);
+    expect(last('TS.RANGE s - + AGGREGATION sum 1 EMPTY')).toMatch(TOO_MANY_EMPTY);
     expect(last('TS.RANGE s - + COUNT 2 AGGREGATION sum 1 EMPTY').join(' ')).toBe('1,1 2,0');
+  });
+
+  it('bounds the empty buckets of all series and aggregators of a command together', () => {
+    rig.run(...range(12, (i) => [`TS.ADD j${i} 0 1 LABELS jj 1`, `TS.ADD j${i} 100000 1`]).flat());
+    const all = 'AGGREGATION avg 1 EMPTY FILTER jj=1';
+    const replies = rig.run(
+      `TS.MRANGE - + ${all} GROUPBY jj REDUCE sum`,
+      `TS.MREVRANGE - + LATEST ${all}`,
+      'TS.RANGE j1 - + AGGREGATION avg,sum,min,max,range,count,first,last,std.p,std.s,twa 1 EMPTY',
+    );
+    replies.push(last('MULTI', `TS.MRANGE - + ${all}`, 'EXEC')[0]);
+    expect(replies).toEqual(range(4, () => expect.stringMatching(TOO_MANY_EMPTY)));
+    const [[, , rows]] = last('TS.MREVRANGE - + COUNT 3 AGGREGATION last 1 EMPTY FILTER jj=1 GROUPBY jj REDUCE sum');
+    expect(rows.join(' ')).toBe('100000,12 99999,12 99998,12');
   });
 
   it.each([
