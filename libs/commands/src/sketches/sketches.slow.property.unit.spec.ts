@@ -166,6 +166,39 @@ describe('a Top-K list', () => {
     );
   });
 
+  it.each([
+    [0.999999999, 128, 12],
+    [1, 7, 200],
+  ])('decays large counts in few steps with a decay of %d', (decay, depth, items) => {
+    call('TOPK.RESERVE', 't', 2, 8, depth, decay);
+    expect(call('TOPK.INCRBY', 't', ...range(items, (i) => [i, 100_000]).flat())).toHaveLength(items);
+  });
+
+  it('refuses a command whose decay takes too many steps, and changes nothing', () => {
+    call('TOPK.RESERVE', 't', 2, 1, 2_048, 0.99999);
+    call('TOPK.INCRBY', 't', 'a', 100_000);
+    expect(bench.run('TOPK.INCRBY t b 100000 c 100000')).toMatch(/^-ERR the command would take more than \d+ steps/);
+    expect(call('TOPK.LIST', 't', 'WITHCOUNT')).toEqual(['a', 100_000]);
+    expect(call('TOPK.INCRBY', 't', 'b', 5)).toHaveLength(1);
+  });
+
+  it.each([0.95, 0.995])('takes as many attempts to empty a cell as single ones would, with a decay of %d', (decay) => {
+    const [COUNT, INCREMENT, TRIALS] = [40, 5_000, 80];
+    const attemptsOf = (rival: number): number => {
+      call('DEL', 't');
+      call('TOPK.RESERVE', 't', 1, 1, 1, decay);
+      call('TOPK.INCRBY', 't', 'a', COUNT, rival, INCREMENT);
+      return INCREMENT + 1 - call('TOPK.COUNT', 't', rival)[0];
+    };
+    const rival = range(100, (i) => i).find((each) => attemptsOf(each) > 1);
+    const chances = range(COUNT, (i) => decay ** (i + 1));
+    const mean = sum(chances.map((chance) => 1 / chance));
+    const variance = sum(chances.map((chance) => (1 - chance) / chance ** 2));
+    const errors = range(TRIALS, () => attemptsOf(rival) - mean);
+    expect(Math.abs(sum(errors))).toBeLessThan(5 * Math.sqrt(TRIALS * variance));
+    expect(Math.abs(Math.log(sum(errors.map((error) => error ** 2)) / TRIALS / variance))).toBeLessThan(0.9);
+  });
+
   it.each(['TOPK.ADD', 'TOPK.INCRBY'])(
     'finds the frequent items of skewed data with %s, and never counts too high',
     (command) => {

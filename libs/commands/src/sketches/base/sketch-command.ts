@@ -13,7 +13,7 @@ import { wrongArityText } from '../../table/command-errors.js';
 import { numkeysArgument } from '../../table/command-keys.js';
 import { type CommandRow, countedKeys, type KeyAccess, ONE_KEY } from '../../table/command-row.js';
 import type { Outcome, StorageCommand } from '../../table/command.js';
-import { MAX_COMMAND_BYTES, type Sketch, TOO_MUCH_WORK, TooManyPages } from './sketch.js';
+import { MAX_COMMAND_BYTES, type Sketch, TOO_MUCH_WORK, TooMuchWork } from './sketch.js';
 
 export const WRONG_TYPE = errorText('WRONG_TYPE');
 /** A handler returns this for the error that names its command. */
@@ -133,12 +133,12 @@ export function defineSketchCommand(kind: SketchKind, row: SketchRow): StorageCo
   return command;
 }
 
-/** Returns the result of `run`, or an error if it has used too many pages. */
+/** Returns the result of `run`, or an error if it has reached a bound on its work. */
 export function withinBounds<Input>(run: (input: Input) => string | void, input: Input): string | undefined {
   try {
     return run(input) ?? undefined;
   } catch (error) {
-    if (error instanceof TooManyPages) return TOO_MUCH_WORK;
+    if (error instanceof TooMuchWork) return error.message;
     throw error;
   }
 }

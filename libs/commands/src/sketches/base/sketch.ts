@@ -29,8 +29,8 @@ const INITIAL_BYTES = 4096;
 
 export const TOO_MUCH_WORK = `ERR the command would use more than ${MAX_COMMAND_BYTES} bytes of sketches`;
 
-/** Ends a write that has reached {@link MAX_COMMAND_BYTES}. */
-export class TooManyPages extends Error {}
+/** Ends a write that has reached a bound, such as {@link MAX_COMMAND_BYTES}. The message is its error reply. */
+export class TooMuchWork extends Error {}
 
 /** One object serves all keys of a type. An open sketch is valid as long as its collection. */
 export abstract class Sketch {
@@ -190,7 +190,7 @@ export abstract class Sketch {
   private copy(number: number): number {
     const { copies, pageBytes } = this;
     if (!this.isWrite && copies.length >= RETAINED_BYTES) this.forgetCopies();
-    if (copies.length >= MAX_COMMAND_BYTES) throw new TooManyPages();
+    if (copies.length >= MAX_COMMAND_BYTES) throw new TooMuchWork(TOO_MUCH_WORK);
     const stored = this.elements?.find(this.pageKey(number), 0, PAGE_KEY_BYTES);
     if (stored === undefined) appendZeros(copies, pageBytes);
     else copies.bytes(stored.valueBuffer, stored.valueOffset, pageBytes);

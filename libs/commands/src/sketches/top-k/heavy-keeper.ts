@@ -9,7 +9,7 @@ import type { Request } from '../../arguments/request.js';
 import type { Mutation } from '../../context/collections.js';
 import type { Keyspace, StorageContext } from '../../context/storage-context.js';
 import { Grid } from '../base/grid.js';
-import { numberInKey } from '../base/sketch.js';
+import { numberInKey, TooMuchWork } from '../base/sketch.js';
 import { COUNT_BYTES, ITEM_PREFIX, TopList } from './top-list.js';
 
 export const K = 2;
@@ -19,10 +19,14 @@ const CELL_BYTES = 8;
 const COUNT_AT = 4;
 const MAX_COUNT = 2 ** 32 - 1;
 const RANDOM_STEPS = 2 ** 30;
+/** Bounds the random numbers that one command draws after the first one for each cell. An increment of 1 needs no more. */
+const MAX_DECAY_DRAWS = 2 ** 21;
+const TOO_MUCH_DECAY = `ERR the command would take more than ${MAX_DECAY_DRAWS} steps to decay counters: use fewer items or smaller increments`;
 
 export class HeavyKeeper extends Grid {
   readonly list = new TopList();
   private fingerprint = 0;
+  private draws = 0;
 
   constructor() {
     super(DECAY + 1, CELL_BYTES);
@@ -66,6 +70,7 @@ export class HeavyKeeper extends Grid {
 
   protected override layOut(): void {
     super.layOut();
+    this.draws = 0;
     this.list.open(this.elements, this.get(K));
   }
 
@@ -85,9 +90,20 @@ export class HeavyKeeper extends Grid {
     let count = before;
     let left = increment;
     if (count > 0 && view.getUint32(at, true) !== this.fingerprint) {
+      const decay = this.get(DECAY);
+      // One random number decides a whole run of failed or of successful attempts, and the attempt that ends it.
       while (count > 0 && left > 0) {
-        left -= this.attemptsToDecay(count, left, keyspace);
-        if (left >= 0) count--;
+        if (left < increment) this.countDraw();
+        const chance = decay ** count;
+        const random = (keyspace.randomBelow(RANDOM_STEPS) + 0.5) / RANDOM_STEPS;
+        if (random < chance) {
+          const decrements = left === 1 ? 1 : Math.min(left, decrementsInRow(decay, count, random));
+          count -= decrements;
+          left -= count > 0 ? decrements + 1 : decrements;
+        } else {
+          left -= left === 1 ? Infinity : attemptsToDecay(chance, random);
+          if (left >= 0) count--;
+        }
       }
       if (count > 0) {
         view.setUint32(at + COUNT_AT, count, true);
@@ -104,13 +120,25 @@ export class HeavyKeeper extends Grid {
     return count;
   }
 
-  /** Draws how many attempts the next decrement takes, so that a large increment needs few random numbers. */
-  private attemptsToDecay(count: number, available: number, keyspace: Keyspace): number {
-    const chance = this.get(DECAY) ** count;
-    const random = (keyspace.randomBelow(RANDOM_STEPS) + 0.5) / RANDOM_STEPS;
-    if (random < chance) return 1;
-    return available === 1 ? Infinity : Math.ceil(Math.log1p(-random) / Math.log1p(-chance));
+  private countDraw(): void {
+    if (++this.draws > MAX_DECAY_DRAWS) throw new TooMuchWork(TOO_MUCH_DECAY);
   }
+}
+
+/** Returns how many attempts the next decrement takes, for a random number that makes the first one fail. */
+function attemptsToDecay(chance: number, random: number): number {
+  return Math.ceil(Math.log1p(-random) / Math.log1p(-chance));
+}
+
+/**
+ * Returns how many attempts in a row decrement a count, for a random number that makes the first one succeed. At least m do
+ * with the probability decay^(count + (count - 1) + ... + (count - m + 1)), so m is the root of a quadratic equation.
+ */
+function decrementsInRow(decay: number, count: number, random: number): number {
+  const exponent = Math.abs(Math.log(random) / Math.log(decay));
+  if (exponent >= (count * (count + 1)) / 2) return count;
+  const linear = 2 * count + 1;
+  return Math.max(1, Math.floor((4 * exponent) / (linear + Math.sqrt(Math.max(0, linear ** 2 - 8 * exponent)))));
 }
 
 export function isDecay(value: number): boolean {
