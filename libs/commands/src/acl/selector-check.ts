@@ -122,6 +122,9 @@ export class SelectorCheck {
         const command = this.table.byName(use.name);
         return command && this.commands.allows(command, request) ? undefined : { reason: 'command', object: use.name };
       }
+      case 'key':
+        if (this.allowsKey(use.mode, latin1Bytes(use.name), 0, use.name.length)) return undefined;
+        return { reason: 'key', object: use.name };
       case 'keys':
         if (this.allowsAllKeysOf(use.pattern, use.mode)) return undefined;
         return { reason: 'key', object: use.pattern, isPattern: true };

@@ -2,10 +2,11 @@
 import { errorText } from '#libs/foundation/kernel';
 import { decodePayload, RdbError, type RdbValue } from '#libs/protocol/rdb';
 import { expiryArgument, integerArgument, INVALID_EXPIRY } from '../arguments/number-arguments.js';
-import { argumentIs, type Request } from '../arguments/request.js';
+import { argumentBytes, argumentIs, type Request } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
 import { ABSENT, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
 import { MODULE_FORMATS } from '../module-types/registry.js';
+import { usesOfPayload } from '../series/serialize.js';
 import { MAX_NAME_BYTES } from '../stream/stream-layout.js';
 import { KEY, word } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -22,6 +23,7 @@ export const restore = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: ONE_KEY,
   keyAccess: [['OW', 'update']],
+  uses: (request) => (request.count > 3 ? usesOfPayload(argumentBytes(request, 3)) : []),
   notifications: { stored: 'restore' },
   categories: ['dangerous'],
   group: 'generic',

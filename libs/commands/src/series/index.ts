@@ -7,7 +7,7 @@ import { tsGet, tsRange, tsRevrange } from './range-commands.js';
 import { tsCreaterule, tsDeleterule } from './rule-commands.js';
 import { tsAdd, tsDecrby, tsDel, tsIncrby, tsMadd } from './sample-commands.js';
 import { loadSeries, saveSeries } from './serialize.js';
-import { SERIES_IDENTITY } from './series-type.js';
+import { FORMAT_NAME, SERIES_IDENTITY } from './series-type.js';
 import { hcTsread, hcTswrite } from './step-commands.js';
 import { hcTsdump, hcTsload } from './transfer-commands.js';
 
@@ -21,7 +21,7 @@ export const SERIES_MODULE: ModuleType = {
   ].flat(),
   format: {
     typeName: 'TSDB-TYPE',
-    name: 'HCseries-',
+    name: FORMAT_NAME,
     version: 1,
     isRedisFormat: false,
     chunks: { read: 'HC.TSDUMP', write: 'HC.TSLOAD' },

@@ -4,10 +4,11 @@
  *     length of the settings u32 | settings | labels        the first string; see definition.ts
  *     first timestamp f64 | chunk                           the others; see chunk-codec.ts
  */
-import { ByteReader, ByteWriter, latin1Bytes, unlessMalformed } from '#libs/foundation/kernel';
-import { ByteStrings } from '#libs/protocol/rdb';
+import { BOUNDS, ByteReader, ByteWriter, latin1Bytes, unlessMalformed } from '#libs/foundation/kernel';
+import { ByteStrings, firstModuleString } from '#libs/protocol/rdb';
 import type { KeyCommands } from '../backup/key-commands.js';
 import type { Mutation, OrderedElements } from '../context/collections.js';
+import type { Use } from '../table/request-uses.js';
 import { optionWords } from './change-samples.js';
 import { ChunkEncoder, decoder, readFloat, Samples, writeFloat } from './chunk-codec.js';
 import {
@@ -16,16 +17,20 @@ import {
   encodeLabels,
   type Labels,
   MAX_LABELS_BYTES,
+  MAX_RULES,
   type Settings,
 } from './definition.js';
 import { SampleCursor } from './sample-cursor.js';
 import { valueText } from './series-command.js';
-import { MAX_TIME } from './series-type.js';
+import { FORMAT_NAME, MAX_TIME } from './series-type.js';
 import { labelsOf, series } from './series.js';
 
 export const BAD_FORMAT = 'ERR Bad data format';
 export const MAX_STRING_SAMPLES = 16_384;
 const MAX_STRING_BYTES = 1024 * 1024;
+/** No valid first string is as long, so a payload cannot hide its links from {@link usesOfPayload} by its size. */
+const MAX_DEFINITION_BYTES = MAX_LABELS_BYTES + MAX_RULES * (BOUNDS.maxKeyBytes + 64);
+const NO_USES: readonly Use[] = [];
 
 export function definitionString(settings: Settings, labels: Labels): Uint8Array {
   const [out, bytes] = [new ByteWriter(), settings.toBytes()];
@@ -94,6 +99,17 @@ export function rebuildSeries(out: KeyCommands, strings: ByteStrings): void {
     for (let i = 0; i < count; i++)
       if (times[i] >= settings.expiredUntil) out.add('TS.ADD', String(times[i]), valueText(values[i]));
   }
+}
+
+/** A loaded link revives a rule if its other end still exists, so it needs the same rights on that key as TS.CREATERULE. */
+export function usesOfDefinition(string: Uint8Array | undefined): readonly Use[] {
+  const settings = string && readDefinition(string)?.[0];
+  return settings?.partners.map((name) => ({ kind: 'key', name, mode: 'RW' })) ?? NO_USES;
+}
+
+/** Takes the payload of a value of any type. */
+export function usesOfPayload(payload: Uint8Array): readonly Use[] {
+  return usesOfDefinition(firstModuleString(payload, FORMAT_NAME, MAX_DEFINITION_BYTES));
 }
 
 function readDefinition(string: Uint8Array): [Settings, Labels] | undefined {

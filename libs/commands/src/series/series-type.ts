@@ -2,6 +2,8 @@ import { type ModuleIdentity, moduleTypeCode } from '../module-types/module-type
 
 export const SERIES_TYPE = moduleTypeCode(7);
 export const SERIES_IDENTITY: ModuleIdentity = { type: SERIES_TYPE, category: 'timeseries', feature: 'timeSeries' };
+/** The name of the type in a payload. */
+export const FORMAT_NAME = 'HCseries-';
 
 /** The timestamps of samples are below this. */
 export const MAX_TIME = Number.MAX_SAFE_INTEGER;

@@ -75,6 +75,8 @@ export const hcTswrite = defineSeriesCommand({
   arity: -4,
   flags: ['write', 'admin', 'noscript'],
   followsUp: true,
+  // A client that calls it directly could link to any key.
+  uses: () => [{ kind: 'keys', pattern: '*', mode: 'RW' }],
   summary: 'Changes one end of a compaction rule. The TS commands and RENAME use this command.',
   complexity: 'As for the TS command.',
   arguments: ARGUMENTS,

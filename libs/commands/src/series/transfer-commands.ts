@@ -5,7 +5,7 @@ import { argumentBytes } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
 import { KEEP_TTL } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
-import { BAD_FORMAT, loadDefinition, loadSamples, stringAt } from './serialize.js';
+import { BAD_FORMAT, loadDefinition, loadSamples, stringAt, usesOfDefinition } from './serialize.js';
 import { defineSeriesCommand, openSeries, READS_KEY, WRITES_KEY } from './series-command.js';
 import { SERIES_TYPE } from './series-type.js';
 
@@ -40,6 +40,8 @@ export const hcTsload = defineSeriesCommand({
   summary: 'Stores a piece that HC.TSDUMP returned. Piece number 1 replaces the key.',
   complexity: COMPLEXITY,
   arguments: [KEY, { name: 'number', type: 'integer' }, { name: 'piece', type: 'string' }],
+  uses: (request) =>
+    request.count > 3 && integerArgument(request, 2) === 1 ? usesOfDefinition(argumentBytes(request, 3)) : [],
   notifications: { stored: 'ts.add' },
   execute(context) {
     const { keyspace, reply, request } = context;

@@ -13,6 +13,8 @@ export type Use =
   | { readonly kind: 'all-stores' }
   /** Another command, whose data this one returns too. */
   | { readonly kind: 'command'; readonly name: string }
+  /** A key that is not an argument. The name has one character for each byte. */
+  | { readonly kind: 'key'; readonly name: string; readonly mode: KeyMode }
   /** Every key that matches a glob pattern. */
   | { readonly kind: 'keys'; readonly pattern: string; readonly mode: KeyMode }
   /** The channels, or channel patterns, in the arguments from 1 to before `end`. */

@@ -223,6 +223,33 @@ describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
     ]);
   });
 
+  it.each([
+    ['a', 'b'],
+    ['b', 'a'],
+  ])('lets only a user with rights on both keys restore %s with its link to %s', (own, other) => {
+    rig.run(...RULE, 'TS.CREATE plain', `ACL SETUSER one reset on nopass ~${own} ~spare %R~${other} +@all`);
+    rig.run('ACL SETUSER both reset on nopass ~a ~b +@all');
+    rig.cluster.advance(500);
+    const [payload, plain, [, piece]] = rig.run(`DUMP ${own}`, 'DUMP plain', `HC.TSDUMP ${own} 0`);
+    const restore = ['RESTORE', own, '0', Buffer.from(payload, 'latin1')];
+    const { run } = rig.connectClient();
+    run('AUTH one x', `DEL ${own}`);
+    const refused = run(
+      restore,
+      ['RESTORE-ASKING', 'spare', ...restore.slice(2)],
+      ['EVAL', 'return redis.pcall(unpack(ARGV))', '0', ...restore],
+      ['HC.TSLOAD', own, '1', Buffer.from(piece, 'latin1')],
+      `HC.TSWRITE ${own} relink x ${other}`,
+    );
+    expect(refused).toEqual(range(5, () => expect.stringMatching(/^-(NOPERM|ERR The user executing the script)/)));
+    expect(run(['RESTORE', 'spare', '0', Buffer.from(plain, 'latin1')], 'AUTH both x', restore)).toEqual([
+      'OK',
+      'OK',
+      'OK',
+    ]);
+    expect(run('TS.MADD a 1 5 a 11 1', 'TS.GET b', 'TS.DELETERULE a b').slice(1)).toEqual([[0, '5'], 'OK']);
+  });
+
   it('undoes a sample together with its bucket', () => {
     rig.run(...RULE, 'TS.ADD a 1 1');
     rig.cluster.advance(2_000);

@@ -32,6 +32,7 @@ export {
   decodePayload,
   encodeFunctions,
   encodePayload,
+  firstModuleString,
   mayHaveFieldExpiries,
   type ServerFormats,
   valueNeedingFormats,

@@ -24,6 +24,7 @@ import {
   WRITTEN_VERSION,
 } from './format.js';
 import type { ListpackFormat } from './listpack.js';
+import { MODULE_OPCODES, moduleNameOf } from './module-value.js';
 import { readProducers, writeProducers } from './producers.js';
 import { RdbReader, type ReadOptions, TRANSFER_LIMITS } from './rdb-reader.js';
 import { RdbWriter } from './rdb-writer.js';
@@ -142,6 +143,20 @@ export function decodePayload(payload: Uint8Array, options: ReadOptions): RdbVal
 export function mayHaveFieldExpiries([first, second]: Uint8Array): boolean {
   const type = first === OPCODES.noEviction ? second : first;
   return type >= TYPES.hashExpiringPreview && type <= TYPES.hashListpackExpiring;
+}
+
+/** Returns the first string of a value of the module type with this name, unless it is malformed. The rest is not checked. */
+export function firstModuleString(payload: Uint8Array, name: string, maxBytes: number): Uint8Array | undefined {
+  const start = payload[0] === OPCODES.noEviction ? 1 : 0;
+  if (payload[start] !== TYPES.module) return undefined;
+  const input = new RdbReader(payload.subarray(start + 1), { ...TRANSFER_LIMITS, maxStringBytes: maxBytes, maxBytes });
+  try {
+    const hasString = moduleNameOf(BigInt(input.unsigned())) === name && input.unsigned() === MODULE_OPCODES.string;
+    return hasString ? input.string() : undefined;
+  } catch (error) {
+    if (error instanceof RdbError) return undefined;
+    throw error;
+  }
 }
 
 /** Redis writes the checksum 0 in the payloads of an atomic slot migration. Returns other payloads as they are. */
