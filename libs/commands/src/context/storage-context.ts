@@ -194,6 +194,8 @@ export interface Keyspace extends CollectionAccess {
    * database than the connection's must set `crossesDatabases` in its row.
    */
   lookupInDatabase(keyIndex: number, database: number): EntryRef;
+  /** Calls `use`, during which `database` counts as the connection's. The command must set `crossesDatabases` in its row. */
+  inDatabase<Result>(database: number, use: () => Result): Result;
   /**
    * Calls `read`, during which key index 0 stands for `key`. The command must set `readsOtherKeys` in its row. Returns the
    * text of an error instead if the key is outside the operation's partitions, or might be on disk.

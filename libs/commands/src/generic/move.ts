@@ -1,6 +1,8 @@
 import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
 import { failWith } from '../context/replies.js';
 import { ABSENT, type StorageContext } from '../context/storage-context.js';
+import { dropLinks } from '../series/follow-rename.js';
+import { SERIES_TYPE } from '../series/series-type.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -36,6 +38,9 @@ function execute(context: StorageContext): Outcome {
   const isTaken = keyspace.lookupInDatabase(1, database) !== ABSENT;
   const ref = keyspace.lookupForWrite(1);
   if (ref === ABSENT || isTaken) reply.integer(0);
-  else if (keyspace.move(1, ref, 1, database)) reply.integer(1);
+  else {
+    const isSeries = keyspace.view(ref).type === SERIES_TYPE;
+    if (keyspace.move(1, ref, 1, database) && (!isSeries || dropLinks(keyspace, 1, database))) reply.integer(1);
+  }
   return 'done';
 }

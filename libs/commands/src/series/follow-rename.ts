@@ -1,8 +1,9 @@
-/** Rules name their keys, so the rename of a series must also change the series at the other ends. */
+/** Rules name their keys, so the rename of a series must also change the series at the other ends, and a copy must lose its links. */
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { argumentBytes } from '../arguments/request.js';
 import type { Words } from '../blocking/blocking-form.js';
-import type { EntryRef, StorageContext } from '../context/storage-context.js';
+import type { EntryRef, Keyspace, StorageContext } from '../context/storage-context.js';
+import { beginChange } from './change-samples.js';
 import { SERIES_TYPE } from './series-type.js';
 import { series } from './series.js';
 
@@ -14,4 +15,22 @@ export function followUpsOfRename({ keyspace, request }: StorageContext, ref: En
   if (elements === undefined) return NONE;
   const names = [argumentBytes(request, 1), argumentBytes(request, 2)];
   return series.open(elements).settings.partners.map((key) => ['HC.TSWRITE', latin1Bytes(key), 'relink', ...names]);
+}
+
+/**
+ * Removes the links of a series that has been copied or moved to a key. They would hold again if it ever returned to its
+ * original place. Returns false if the keyspace has refused the change.
+ */
+export function dropLinks(keyspace: Keyspace, keyIndex: number, database: number): boolean {
+  return keyspace.inDatabase(database, () => {
+    const elements = keyspace.writeCollection(keyIndex, SERIES_TYPE);
+    if (elements === undefined || elements.count === 0 || series.open(elements).settings.partners.length === 0)
+      return true;
+    series.settings.unlink(() => true);
+    const mutation = beginChange(keyspace, keyIndex);
+    series.putSettings(mutation);
+    mutation.silence();
+    mutation.assumeNoGrowth();
+    return keyspace.mutate(mutation);
+  });
 }

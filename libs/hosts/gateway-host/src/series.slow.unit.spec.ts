@@ -250,6 +250,24 @@ describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
     expect(run('TS.MADD a 1 5 a 11 1', 'TS.GET b', 'TS.DELETERULE a b').slice(1)).toEqual([[0, '5'], 'OK']);
   });
 
+  it.each([
+    ['a copy', ['COPY @ bak', 'COPY bak @ REPLACE']],
+    ['a renamed copy', ['COPY @ {@}bak', 'RENAME {@}bak @']],
+    ['a copy from another database', ['COPY @ @ DB 1', 'SELECT 1', 'COPY @ @ DB 0 REPLACE', 'SELECT 0']],
+    ['a move away and back', ['MOVE @ 1', 'SELECT 1', 'MOVE @ 0', 'SELECT 0']],
+  ])('ends a rule when either key is replaced by %s', (_, lines) => {
+    for (const key of ['a', 'b']) {
+      rig.run('FLUSHALL', ...RULE, 'TS.ADD a 1 1');
+      const replies = rig.run(...lines.map((line) => line.replaceAll('@', key)));
+      expect(replies.filter((reply) => reply !== 1 && reply !== 'OK')).toEqual([]);
+      expect(rig.run('TS.GET b LATEST', 'TS.ADD a 11 1', 'TS.GET b')).toEqual([[], 11, []]);
+      expect(rig.run('TS.RANGE a 0 1', 'TS.QUERYINDEX kind=total')).toEqual([
+        [[1, '1']],
+        expect.arrayContaining(['b']),
+      ]);
+    }
+  });
+
   it('undoes a sample together with its bucket', () => {
     rig.run(...RULE, 'TS.ADD a 1 1');
     rig.cluster.advance(2_000);

@@ -139,6 +139,16 @@ export class StorageKeyspace implements Keyspace {
     return this.keys.findLive(this.scope.partitionOf(keyIndex), keyIndex, database);
   }
 
+  inDatabase<Result>(database: number, use: () => Result): Result {
+    const own = this.scope.database;
+    this.scope.database = database;
+    try {
+      return use();
+    } finally {
+      this.scope.database = own;
+    }
+  }
+
   withOtherKey(key: Uint8Array, read: () => void): string | undefined {
     return this.scope.withOtherKey(key, read);
   }
