@@ -25,6 +25,7 @@ interface Start {
   /** Time that the gateway had spent in pauses until then. */
   readonly pausedMs: number;
   readonly extensions: number;
+  readonly flowId: number;
 }
 
 interface Unanswered {
@@ -53,6 +54,8 @@ export interface ClientSetting {
   commitWithinMs?(): number;
   /** A command may take `maxMs` longer if its gateway has extended a deadline for a failover meanwhile. */
   readonly failovers?: { readonly maxMs: number; extensions(): number };
+  /** The id of the connection's flow, or 0 before its first operation. It changes when deferred operations are sent with a new deadline. */
+  flowId?(): number;
   /** The total time so far in which the gateway was paused or could extend its deadlines. */
   gatewayPausedMs(): number;
   /** Returns the gateway's table version, or 0 while it has no table. */
@@ -173,16 +176,18 @@ export class SimClient {
 
   private now(): Start {
     const { queue, failovers } = this.setting;
-    return { atMs: queue.nowMs, pausedMs: this.setting.gatewayPausedMs(), extensions: failovers?.extensions() ?? 0 };
+    const [pausedMs, flowId] = [this.setting.gatewayPausedMs(), this.setting.flowId?.() ?? 0];
+    return { atMs: queue.nowMs, pausedMs, extensions: failovers?.extensions() ?? 0, flowId };
   }
 
   private checkDuration({ start, command }: Unanswered): void {
     const { restart } = this;
-    const { atMs, pausedMs, extensions } = restart !== undefined && restart.atMs > start.atMs ? restart : start;
+    const { atMs, pausedMs, extensions, flowId } = restart !== undefined && restart.atMs > start.atMs ? restart : start;
     const { queue, replyWithinMs, failovers } = this.setting;
     const extraMs = failovers !== undefined && failovers.extensions() > extensions ? failovers.maxMs : 0;
     const tookMs = queue.nowMs - atMs - (this.setting.gatewayPausedMs() - pausedMs);
-    if (tookMs <= replyWithinMs + extraMs + this.commitMs(command) || command.isBlocking === true) return;
+    const deadlines = flowId !== 0 && this.setting.flowId?.() !== flowId ? 2 : 1;
+    if (tookMs <= deadlines * replyWithinMs + extraMs + this.commitMs(command) || command.isBlocking === true) return;
     this.setting.onFinding(
       `connection ${this.id}: ${command.words.join(' ')} was answered after ${tookMs.toFixed(0)} ms`,
     );

@@ -8,7 +8,7 @@ function makeClient() {
   const queue = new EventQueue();
   const history = new History();
   const findings: string[] = [];
-  const state = { commitMs: 0, pausedMs: 0, switches: 0, closed: 0, sent: '' };
+  const state = { commitMs: 0, pausedMs: 0, switches: 0, flowId: 1, closed: 0, sent: '' };
   const client = new SimClient(1, {
     queue,
     history,
@@ -18,6 +18,7 @@ function makeClient() {
     gatewayPausedMs: () => state.pausedMs,
     tableVersion: () => 1,
     switches: () => state.switches,
+    flowId: () => state.flowId,
     onFinding: (text) => findings.push(text),
     onClosed: () => state.closed++,
   });
@@ -74,6 +75,24 @@ describe('simulated client', () => {
     receive(reply);
     expect(outcomes()).toEqual(['unknown']);
     expect(findings).toHaveLength(1);
+  });
+
+  it('gives a second deadline only to a command whose connection had an operation deferred meanwhile', () => {
+    const { send, receive, queue, state, findings } = makeClient();
+    for (const [key, rounds, ms] of [
+      ['deferred', 1, 190],
+      ['later', 0, 190],
+      ['stuck', 3, 210],
+    ]) {
+      send(get(key));
+      state.flowId += rounds;
+      queue.runFor(ms);
+      receive('$-1\r\n');
+    }
+    expect(findings).toEqual([
+      'connection 1: GET later was answered after 190 ms',
+      'connection 1: GET stuck was answered after 210 ms',
+    ]);
   });
 
   it('starts a deadline when the command that was in flight at a change of prefixes has ended', () => {

@@ -181,6 +181,7 @@ export class SimCluster {
         maxMs: pauseLimitsOf(this.settings).maxPauseMs,
         extensions: () => machine.gateway?.['parts'].router.failover.restarts ?? 0,
       },
+      flowId: (): number => connection.session?.flow.id ?? 0,
       gatewayPausedMs: () => this.machine(gateway).excusedMs,
       tableVersion: () => machine.gateway?.routing?.tableVersion ?? 0,
       switches: () => machine.gateway?.routing?.switchesOf(DEFAULT_STORE_ID) ?? 0,

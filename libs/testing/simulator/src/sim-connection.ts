@@ -33,7 +33,7 @@ export class SimConnection<Session> implements ClientSocket {
   readonly remoteAddress: string;
   readonly localAddress: string;
   queuedBytes = 0;
-  private session: Session | undefined;
+  session: Session | undefined;
   private isReading = true;
   private isClientReading = true;
   private isEnding = false;
