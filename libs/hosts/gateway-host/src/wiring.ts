@@ -242,7 +242,7 @@ function wireBase(inputs: GatewayInputs): Base {
 }
 
 function wireDataPath(base: Base): DataPath {
-  const { options, commands, subjects, statistics, turn, member, data, clock, timers, rng } = base;
+  const { options, commands, turn, member, clock, timers, rng } = base;
   const pubsub: PubSub = new PubSub({
     ...base,
     sessions: () => connections.sessions(),
@@ -261,38 +261,29 @@ function wireDataPath(base: Base): DataPath {
   for (const { id, flags, readsSlot } of commands.all())
     if (flags.includes('readonly') || readsSlot !== undefined) reads[id] = 1;
   const isRead = (commandId: number): boolean => reads[commandId] === 1;
-  const router: OperationRouter = new OperationRouter(
-    data,
-    clock,
-    rng,
-    subjects,
-    options,
-    statistics,
-    {
-      slow: diagnostics.slow,
-      isRead,
-      maxPauseMs: () => member.extensions.limits.maxPauseMs,
-      busyCommandOf: (nodeId) => {
-        const report = member.extensions.unfinishedWorkOf(nodeId, clock.monotonicMs());
-        // The report of a script names no command. Every script runs in a transaction request.
-        return report?.work === 'script' || report?.work === 'function' ? hcTx.id : report?.commandId;
-      },
-      onDirty: () => turn.open(),
-      onMultiRejected: (plan) => splitter.replan(plan),
-      runSpanning: (record, onReply): void =>
-        runSpanning({ router, crossPartition }, record, (storeId, { replies, written }) => {
-          nearFilters.noteAny(storeId, written);
-          onReply(replies, written);
-        }),
-      onHeld: retries.arm,
-      onRevocations: (link, frame): void => hotReads.onRevocations(link, frame),
-      onNewerTable: () => member.requestTable(),
-      isOutputFull: () => budget.isFull,
-      admitsHugeReply: (ownBytes) => budget.admitsHugeReply(ownBytes),
-      onWriteResent: (storeId, partitions): void => nearFilters.noteAny(storeId, partitions),
+  const router: OperationRouter = new OperationRouter(base, {
+    slow: diagnostics.slow,
+    isRead,
+    maxPauseMs: () => member.extensions.limits.maxPauseMs,
+    busyCommandOf: (nodeId) => {
+      const report = member.extensions.unfinishedWorkOf(nodeId, clock.monotonicMs());
+      // The report of a script names no command. Every script runs in a transaction request.
+      return report?.work === 'script' || report?.work === 'function' ? hcTx.id : report?.commandId;
     },
-    base.ports.sharedCalls,
-  );
+    onDirty: () => turn.open(),
+    onMultiRejected: (plan) => splitter.replan(plan),
+    runSpanning: (record, onReply): void =>
+      runSpanning({ router, crossPartition }, record, (storeId, { replies, written }) => {
+        nearFilters.noteAny(storeId, written);
+        onReply(replies, written);
+      }),
+    onHeld: retries.arm,
+    onRevocations: (link, frame): void => hotReads.onRevocations(link, frame),
+    onNewerTable: () => member.requestTable(),
+    isOutputFull: () => budget.isFull,
+    admitsHugeReply: (ownBytes) => budget.admitsHugeReply(ownBytes),
+    onWriteResent: (storeId, partitions): void => nearFilters.noteAny(storeId, partitions),
+  });
   const splitter = new CommandSplitter(router, commands, rng, requestLimits(options));
   const waits = new ReplicaWaits({ ...base, router, splitter });
   const nearFilters = new NearFilters({ ...base, router });

@@ -5,10 +5,9 @@
  * since it was asked for. Operations' ordinals serve as the clock for the last rule, so a revocation that overtakes a grant
  * also voids it.
  */
-import type { CommandTable, Request, StorageCommand } from '#libs/commands';
+import type { Request, StorageCommand } from '#libs/commands';
 import { allowsHotReads, hasSameStore, isUsed, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
-import type { Clock, Rng } from '#libs/foundation/ports';
 import { ReplyWriter } from '#libs/protocol/resp';
 import {
   CONSISTENCY,
@@ -23,8 +22,7 @@ import {
   readGrant,
   storeCell,
 } from '#libs/protocol/wire';
-import type { GatewayOptions } from '../context/options.js';
-import type { GatewayStatistics } from '../context/statistics.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { NodeLink } from '../in-flight/node-link.js';
 import { hasSameRoute } from '../in-flight/partition-routes.js';
 import type { OperationRouter } from '../routing/operation-router.js';
@@ -40,13 +38,8 @@ const MAX_FETCHES = 1_024;
 /** An MGET with a longer reply goes to the nodes, whose flow control paces it. */
 const MAX_JOINED_BYTES = 256 * 1024;
 
-export interface HotReadsParts {
-  readonly commands: CommandTable;
+export interface HotReadsParts extends GatewayBase {
   readonly router: OperationRouter;
-  readonly options: Pick<GatewayOptions, 'mode' | 'storageNodeId' | 'hotReadBytes'>;
-  readonly statistics: GatewayStatistics;
-  readonly clock: Clock;
-  readonly rng: Rng;
 }
 
 /** A read that the gateway sends for itself, to get its reply with a lease. */

@@ -1,7 +1,6 @@
 import type { RoutingTable } from '#libs/control/cluster';
-import type { Bus, Clock, Rng } from '#libs/foundation/ports';
-import { FrameSlab, type SharedCalls, type Subjects } from '#libs/protocol/wire';
-import type { GatewayOptions } from '../context/options.js';
+import { FrameSlab } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { type InFlightFrame, NodeLink } from './node-link.js';
 import { NodeTraffic } from './node-traffic.js';
 
@@ -41,14 +40,9 @@ export class NodeLinks {
   /** The last reply subject and its parts. All replies of a node have the same subject. */
   private lastReply = NO_REPLY;
 
-  constructor(
-    private readonly bus: Bus,
-    private readonly rng: Rng,
-    private readonly subjects: Subjects,
-    private readonly options: Pick<GatewayOptions, 'nodeId' | 'linkCreditBytes' | 'maxValueBytes'>,
-    private readonly clock: Clock,
-    private readonly shared: SharedCalls | undefined,
-  ) {
+  constructor(private readonly base: GatewayBase) {
+    const { subjects, options } = base;
+    const shared = base.ports.sharedCalls;
     if (shared !== undefined) {
       shared.find = (incarnation, sequence) => {
         const link = this.byId.get(shared.node?.nodeId ?? '');
@@ -61,7 +55,7 @@ export class NodeLinks {
   onTable(routing: RoutingTable, before: RoutingTable | undefined): void {
     this.byIndex = routing.nodes.map((node) => (node.role === 'storage-node' ? this.linkTo(node.nodeId) : undefined));
     this.lastReply = NO_REPLY;
-    const local = this.shared?.node;
+    const local = this.base.ports.sharedCalls?.node;
     routing.nodes.forEach(({ nodeId, incarnation }, index) => {
       const link = this.byIndex[index];
       if (link !== undefined) link.isLocal = nodeId === local?.nodeId && incarnation === local.incarnation;
@@ -176,10 +170,10 @@ export class NodeLinks {
 
   /** `name` identifies the link in its reply subjects. */
   private makeLink(nodeId: string, name: string): NodeLink {
-    const { bus, slab, options } = this;
-    const subject = this.subjects.operations(nodeId);
-    const prefix = this.subjects.replies(options.nodeId, `${name}.`);
-    const traffic = this.byId.get(nodeId)?.traffic ?? new NodeTraffic(this.clock);
-    return new NodeLink(nodeId, this.rng.nextU32(), bus, subject, prefix, slab, bus.maxPayloadBytes, traffic, options);
+    const { data: bus, subjects, options, clock, rng } = this.base;
+    const subject = subjects.operations(nodeId);
+    const prefix = subjects.replies(options.nodeId, `${name}.`);
+    const traffic = this.byId.get(nodeId)?.traffic ?? new NodeTraffic(clock);
+    return new NodeLink(nodeId, rng.nextU32(), bus, subject, prefix, this.slab, bus.maxPayloadBytes, traffic, options);
   }
 }

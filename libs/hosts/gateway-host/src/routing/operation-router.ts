@@ -10,7 +10,7 @@ import {
   latin1Bytes,
   registerInput,
 } from '#libs/foundation/kernel';
-import type { Bus, BusMessage, Clock, Rng } from '#libs/foundation/ports';
+import type { BusMessage, Clock } from '#libs/foundation/ports';
 import {
   appendOperation,
   appendRerouted,
@@ -28,8 +28,6 @@ import {
   REPLY_STATUS,
   type ScannedCalls,
   setTracker,
-  type SharedCalls,
-  type Subjects,
   type Tracker,
 } from '#libs/protocol/wire';
 import { CallRuns } from '../in-flight/call-runs.js';
@@ -38,6 +36,7 @@ import { InFlightRecords } from '../in-flight/in-flight-records.js';
 import { LargeOperations } from '../in-flight/large-operations.js';
 import type { InFlightFrame, NodeLink } from '../in-flight/node-link.js';
 import { NodeLinks } from '../in-flight/node-links.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { costOwnerOf } from '../context/node-costs.js';
 import type { GatewayOptions } from '../context/options.js';
 import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
@@ -62,7 +61,6 @@ import { meansNotExecuted } from './gather.js';
 import { LostMessages } from './lost-messages.js';
 import { OperationRepeats } from './operation-repeats.js';
 import type { RejectedPlan, EndedCommand, RouterEvents } from './router-events.js';
-import type { GatewayStatistics } from '../context/statistics.js';
 
 const MINUS = 0x2d;
 const NO_REPLICAS = latin1Bytes(`-${errorText('NO_REPLICAS')}`);
@@ -111,24 +109,23 @@ export class OperationRouter {
   busyLossAtMs = -Infinity;
   /** The ordinal of the operation whose sink is being given a reply. */
   answeredOrdinal = 0;
+  readonly clock: Clock;
+  /** Some options change at run time, so they are read on each use. */
+  readonly options: GatewayOptions;
 
   constructor(
-    private readonly bus: Bus,
-    readonly clock: Clock,
-    rng: Rng,
-    subjects: Subjects,
-    /** Some options change at run time, so they are read on each use. */
-    readonly options: GatewayOptions,
-    private readonly statistics: GatewayStatistics,
+    private readonly base: GatewayBase,
     private readonly events: RouterEvents,
-    shared?: SharedCalls,
   ) {
+    const { data: bus, clock, rng, subjects, options, statistics } = base;
+    this.clock = clock;
+    this.options = options;
     this.operations = new InFlightOperations(options.maxInFlightOperations, new ReplyTickets(rng));
     this.failover = new FailoverWait(bus, options.mode === 'standalone', () => events.maxPauseMs());
     this.authors = new ClientAuthors(rng);
     this.completions = new Completions(statistics, events.slow);
     this.records = new InFlightRecords(this.operations);
-    this.links = new NodeLinks(bus, rng, subjects, options, clock, shared);
+    this.links = new NodeLinks(base);
     this.runs = new CallRuns(this, statistics);
     this.hops = new TracedHops(this.operations, subjects, clock);
     this.large = new LargeOperations(this);
@@ -302,9 +299,9 @@ export class OperationRouter {
     const nowMs = this.clock.monotonicMs();
     const { steps } = command;
     // Nodes do not report cheap steps, whose times can add up.
-    const isMeasured = 2 * this.statistics.costs.ownMs(steps, steps.startedMs) >= nowMs - steps.startedMs;
+    const isMeasured = 2 * this.base.statistics.costs.ownMs(steps, steps.startedMs) >= nowMs - steps.startedMs;
     if (isAnswered)
-      this.statistics.observeCall(command.commandId, isMeasured ? steps : undefined, steps.startedMs, nowMs);
+      this.base.statistics.observeCall(command.commandId, isMeasured ? steps : undefined, steps.startedMs, nowMs);
     this.completions.begin(nowMs);
     if (this.completions.isSlow(steps.startedMs)) this.completions.endSlowly(command);
   }
@@ -340,7 +337,7 @@ export class OperationRouter {
     const entry = operations.entryOf(operationId);
     if (incarnation !== link.incarnation || entry < 0) return;
     const owner = costOwnerOf(operations.sinks[entry] as ReplySink, operations.ordinals[entry] + call);
-    this.statistics.costs.add(link.nodeId, owner, ms, this.clock.monotonicMs());
+    this.base.statistics.costs.add(link.nodeId, owner, ms, this.clock.monotonicMs());
   }
 
   /** Applies a new table. A partition whose route has changed waits for the replies of its old primary. */
@@ -414,7 +411,7 @@ export class OperationRouter {
         this.hops.onNoReply(each, 'overdue');
         const isHeld = operations.state[each] === OPERATION_STATES.held;
         if (isHeld ? this.prolong(each, nowMs) : this.repeat(each, 'no-reply', nowMs)) continue;
-        this.statistics.timeouts++;
+        this.base.statistics.timeouts++;
         if (isHeld) this.failHeld(each);
         else this.abandon(each, nowMs);
       }
@@ -433,7 +430,7 @@ export class OperationRouter {
     frame.isLost = true;
     this.forEachIn(frame, (entry) => {
       this.hops.onNoReply(entry, 'unsent');
-      if (this.bus.status !== 'connected' && this.mayWait(entry, nowMs)) this.reject(entry, nowMs);
+      if (this.base.data.status !== 'connected' && this.mayWait(entry, nowMs)) this.reject(entry, nowMs);
       else this.failSent(entry, 'CLUSTER_DOWN');
     });
   }
@@ -518,7 +515,7 @@ export class OperationRouter {
   }
 
   linkFor(partition: number): NodeLink | undefined {
-    if (this.routing === undefined || this.bus.status !== 'connected') return undefined;
+    if (this.routing === undefined || this.base.data.status !== 'connected') return undefined;
     const node = this.routing.servingOf[partition];
     return node === NO_NODE ? undefined : this.links.at(node);
   }
@@ -538,13 +535,13 @@ export class OperationRouter {
 
   flushLink(link: NodeLink): void {
     const refused = this.links.flush(link);
-    this.statistics.framesOut++;
+    this.base.statistics.framesOut++;
     if (refused !== undefined) this.onUnsent(refused, this.clock.monotonicMs());
   }
 
   private readonly onReplies = (link: NodeLink, frame: Uint8Array): void => {
     const { replies, operations } = this;
-    this.statistics.framesIn++;
+    this.base.statistics.framesIn++;
     replies.open(frame);
     if (replies.incarnation !== link.incarnation) return;
     link.confirmedTable = replies.tableVersion;
@@ -583,7 +580,7 @@ export class OperationRouter {
     link.onReplies(startedMs, nowMs);
     if (this.extensionMs > 0 && nowMs - succeededFromMs > this.options.requestTimeoutMs) {
       this.overdueReplyAtMs = nowMs;
-      this.statistics.overdueFrames++;
+      this.base.statistics.overdueFrames++;
     }
     const isReceiptDue = countedBytes > 0 && link.acknowledge(countedBytes);
     if (isReceiptDue && this.links.markDirty(link)) this.events.onDirty();
@@ -761,7 +758,7 @@ export class OperationRouter {
     this.prolong(entry, nowMs);
     this.uncountHeld(operations.records[entry]);
     operations.records[entry] = undefined;
-    this.statistics.retries++;
+    this.base.statistics.retries++;
     const flow = operations.flows[entry];
     if (flow?.isFenced === true) {
       // A new primary has no fence for the flow, and would execute this operation before the deferred ones.
@@ -842,7 +839,7 @@ export class OperationRouter {
   }
 
   private answerError(sink: ReplySink, position: number, code: ErrorCode): void {
-    if (ERRORS[code].prefix === 'CLUSTERDOWN') this.statistics.clusterDown++;
+    if (ERRORS[code].prefix === 'CLUSTERDOWN') this.base.statistics.clusterDown++;
     replyError({ sink, position }, errorText(code));
   }
 }

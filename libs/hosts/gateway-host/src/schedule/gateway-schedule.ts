@@ -2,15 +2,15 @@
  * What the whole gateway has in flight. A pause, a relocation and the shutdown ask here. The connections' own schedules do not
  * suffice, because a command continues after its client has left.
  */
-import { type CommandTable, hcTx } from '#libs/commands';
+import { hcTx } from '#libs/commands';
 import type { BlockedClients } from '../blocking/blocked-clients.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ScriptItems } from '../scripts/script-items.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { Submitter } from '../transactions/jobs/submitter.js';
 
-export interface GatewayScheduleParts {
-  readonly commands: CommandTable;
+export interface GatewayScheduleParts extends GatewayBase {
   readonly router: OperationRouter;
   readonly submitter: Submitter;
   readonly scriptCalls: ScriptItems;
