@@ -301,8 +301,11 @@ class ClusterRun {
     const leaders = smallestFactor(table);
     const hiding = partitions.findIndex(({ owners, primary }) => owners.indexOf(primary) >= leaders);
     if (hiding >= 0) return `partition ${hiding} is led by an owner that has no copy of some store`;
-    const isServed = ({ primary }: TablePartition, partition: number): boolean =>
-      machines.get(nodes[primary].nodeId)?.storageNode?.ownership.isServing(partition) === true;
+    const isServed = ({ primary }: TablePartition, partition: number): boolean => {
+      const node = machines.get(nodes[primary].nodeId)?.storageNode;
+      // A new sole owner first waits out its predecessor's leases, which takes as long as a simulated request timeout.
+      return node?.ownership.isServing(partition) === true && !node.nodeStores.leases.inherited.has(partition);
+    };
     const idle = partitions.findIndex((each, partition) => !isServed(each, partition));
     return idle < 0 ? undefined : `partition ${idle} is not served by ${nodes[partitions[idle].primary].nodeId}`;
   }
