@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODE_FLAGS, NODE_TUNABLES } from '#libs/server/launcher';
+import { describeIfPermitted } from '../support/prerequisites.js';
 import { runProgram, startProgram } from '../support/programs.js';
 import { RawConnection } from '../support/raw-connection.js';
 import { readText } from '../support/source-tree.js';
@@ -169,25 +170,27 @@ describe('hypercache start', () => {
     LIMIT_MS,
   );
 
-  (process.platform === 'linux' ? it : it.skip)(
-    'starts under a limit on virtual memory, where the bare service says what to do',
-    async () => {
-      // This leaves addresses for one WebAssembly module, but not for two.
-      const limited = ['sh', '-c', 'ulimit -v 14000000 && exec "$@"', 'sh', process.execPath];
-      const bare = await runProgram(
-        [...limited, join(CLI, '../../../standalone/src/main.js'), ...FREE_PORTS],
-        folder(),
-      );
-      expect(bare).toMatchObject({
-        code: 1,
-        output: expect.stringMatching(/^hypercache: cannot load .*ulimit -v.*\n$/),
-      });
-      const server = startProgram([...limited, CLI, 'start', ...FREE_PORTS], folder());
-      await until('the server is ready', () => server.output().includes('Ready to accept'), LIMIT_MS);
-      expect(await server.stop('SIGTERM')).toMatchObject({ code: 0 });
-    },
-    LIMIT_MS,
-  );
+  describeIfPermitted({ name: 'Linux', isPresent: process.platform === 'linux' }, 'on Linux', () => {
+    it(
+      'starts under a limit on virtual memory, where the bare service says what to do',
+      async () => {
+        // This leaves addresses for one WebAssembly module, but not for two.
+        const limited = ['sh', '-c', 'ulimit -v 14000000 && exec "$@"', 'sh', process.execPath];
+        const bare = await runProgram(
+          [...limited, join(CLI, '../../../standalone/src/main.js'), ...FREE_PORTS],
+          folder(),
+        );
+        expect(bare).toMatchObject({
+          code: 1,
+          output: expect.stringMatching(/^hypercache: cannot load .*ulimit -v.*\n$/),
+        });
+        const server = startProgram([...limited, CLI, 'start', ...FREE_PORTS], folder());
+        await until('the server is ready', () => server.output().includes('Ready to accept'), LIMIT_MS);
+        expect(await server.stop('SIGTERM')).toMatchObject({ code: 0 });
+      },
+      LIMIT_MS,
+    );
+  });
 
   it(
     'tunes the service as npm start does, ignores SIGHUP, and stops it gracefully on SIGINT',
