@@ -52,10 +52,13 @@ function parseReadme(): { examples: Example[]; otherLines: string[] } {
 
 /**
  * Points a command at the test servers. An unknown port is an error, so that no example reaches another server.
- * `--no-raw` makes redis-cli format replies as on a terminal, and a later `-p` overrides the default one.
+ * `--no-raw` makes redis-cli format replies as on a terminal.
  */
 function withPorts(command: string, ports: Ports): string {
-  const explicit = command.replaceAll('redis-cli', 'redis-cli --no-raw -p 6379');
+  const explicit = command.replaceAll(
+    /redis-cli(?: -p (\d+))?/g,
+    (_, port = '6379') => `redis-cli --no-raw -p ${port}`,
+  );
   return explicit.replaceAll(/(?<=-p |127\.0\.0\.1:|localhost:)\d+/g, (port) => {
     if (!(port in ports)) throw new Error(`no server for port ${port} in: ${command}`);
     return String(ports[Number(port)]);
@@ -130,6 +133,6 @@ describe('the README', () => {
     for (const { resp } of [first, second])
       expect(await withRaw(resp, (raw) => raw.run('CLUSTER', 'INFO'))).toContain('cluster_state:ok');
     const clusterExamples = examples.filter(({ section }) => section === CLUSTER_SECTION);
-    await expectOutputs(clusterExamples, { 6379: first.resp, 6380: second.resp, 8080: first.http });
+    await expectOutputs(clusterExamples, { 6390: first.resp, 6391: second.resp, 8080: first.http });
   }, 120_000);
 });
