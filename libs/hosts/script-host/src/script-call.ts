@@ -57,6 +57,8 @@ const SHA_CHARS = 40;
 const HEADER_BYTES = AT.sha + SHA_CHARS;
 const NO_WRITES = flagBits(['no-writes']);
 const ALLOW_OOM = flagBits(['allow-oom']);
+/** Shares a byte with the flags of the code. */
+const DECLARES_WRITES = 0x80;
 
 /** Short calls share a buffer, because allocating one for each costs more than encoding it. */
 const SLAB_BYTES = 64 * 1024;
@@ -75,6 +77,8 @@ const MALFORMED = 'malformed script call';
 export interface CallableCode extends ScriptCode {
   /** The result of {@link flagBits}. */
   readonly flagBits: number;
+  /** True for a function or a script with a shebang, unless it has the flag `no-writes`. */
+  readonly declaresWrites?: boolean;
   /** See {@link ScriptItem.isConfined}. */
   readonly isConfined?: boolean | undefined;
 }
@@ -139,7 +143,7 @@ export class ScriptCallEncoder {
       (user === '' ? 0 : CALL_FLAGS.namesUser) |
       (store === DEFAULT_STORE_NAME ? 0 : CALL_FLAGS.namedStore);
     view.setUint8(offset + AT.callFlags, flags);
-    view.setUint8(offset + AT.codeFlags, code.flagBits);
+    view.setUint8(offset + AT.codeFlags, code.flagBits | (code.declaresWrites === true ? DECLARES_WRITES : 0));
     view.setUint32(offset + AT.seed, seed, true);
     view.setUint32(offset + AT.keyCount, call.keyCount, true);
     view.setUint32(offset + AT.sourceBytes, source.length, true);
@@ -360,9 +364,13 @@ export function mayWrite(item: ScriptItem): boolean {
   return !hasFlag(item, CALL_FLAGS.readOnly) && (item.buffer[item.offset + AT.codeFlags] & NO_WRITES) === 0;
 }
 
-/** Whether the code has the flag `allow-oom`, or `no-writes`, which implies it. */
-export function allowsOom({ buffer, offset }: ScriptItem): boolean {
-  return (buffer[offset + AT.codeFlags] & (ALLOW_OOM | NO_WRITES)) !== 0;
+/**
+ * Whether a script may add data to a full store. As in Redis, it may with the flag `allow-oom`, which `no-writes` implies.
+ * One without a shebang also may once it has run a write command, even if that had no effect.
+ */
+export function allowsOom({ buffer, offset }: ScriptItem, hasRunWrite = false): boolean {
+  const flags = buffer[offset + AT.codeFlags];
+  return (flags & (ALLOW_OOM | NO_WRITES)) !== 0 || (hasRunWrite && (flags & DECLARES_WRITES) === 0);
 }
 
 function hasFlag({ buffer, offset }: ScriptItem, flag: number): boolean {

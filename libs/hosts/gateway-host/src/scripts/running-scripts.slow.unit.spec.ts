@@ -1,5 +1,6 @@
 /** The permissions of scripts, and the state that remains when one is stopped. */
 import { BOUNDS } from '#libs/foundation/kernel';
+import { STORAGE_DEFAULTS } from '#libs/hosts/storage-host';
 import { bulk, clientOf, deployment, libraryOf, MODES, shaOf } from './script-rig.support.spec.js';
 
 const RUNAWAYS = {
@@ -162,6 +163,67 @@ describe.each(MODES)('a script in a full store (%s)', (mode) => {
       expect.stringMatching(/^-OOM/),
       '+OK\r\n',
     ]);
+  });
+
+  describe('that Redis lets go on', () => {
+    const KEYS = ['{a}', '{b}', '{c}', '{d}'];
+    let client: ReturnType<typeof clientOf>;
+    const lua = (source: string) => client.lua(source, '4', ...KEYS);
+    beforeAll(() => {
+      client = clientOf(deployment(mode));
+      client.call('STORE CREATE full MAXMEMORY 1mb POLICY noeviction', 'SELECT full', 'RPUSH jobs 1 2', 'SADD tags x');
+      const fill = `for i = 1, 200 do redis.call('SET', 'fill' .. i, string.rep('x', 20000)) end return 1`;
+      expect(lua(`#!lua flags=allow-oom\n${fill}`)).toBe(':1\r\n');
+    });
+    beforeEach(() => void client.call(['DEL', ...KEYS]));
+
+    it.each([
+      ['found nothing', "redis.call('ZREMRANGEBYSCORE', KEYS[1], 0, 1)"],
+      ['found nothing in several partitions', "redis.call('DEL', unpack(KEYS))"],
+      ['found nothing in a loop', "for i = 1, 20 do redis.call(i < 20 and 'TTL' or 'PERSIST', KEYS[2]) end"],
+      ['failed', "redis.pcall('LPOP', 'tags')"],
+    ])('may write after a write that %s', (_, first) => {
+      expect(client.lua(`${first} return redis.call('ZADD', KEYS[1], 5, 'now')`, '2', '{a}', '{a}2')).toBe(':1\r\n');
+      expect(lua(`${first} return redis.call('MSET', KEYS[3], 1, KEYS[4], 1)`)).toBe('+OK\r\n');
+    });
+
+    it.each([
+      ['a read', "redis.call('GET', KEYS[2])"],
+      ['a message', "redis.call('PUBLISH', 'news', 1)"],
+      ['a refused write', "redis.pcall('SET', KEYS[2], 1)"],
+      ['a refused write to several partitions', "redis.pcall('MSET', KEYS[2], 1, KEYS[3], 1)"],
+      ['a call with too few arguments', "redis.pcall('LPOP')"],
+      ['an empty removal, if it has a shebang', "#!lua\nredis.call('DEL', KEYS[2])"],
+    ])('may not write after %s', (_, first) => {
+      expect(lua(`${first} return redis.call('SET', KEYS[1], 1)`)).toMatch(/^-OOM/);
+      expect(client.call(['EXISTS', ...KEYS])).toBe(':0\r\n');
+    });
+
+    it.each([
+      "'MSET', KEYS[1], 1, KEYS[2], 1, KEYS[3], 1",
+      "'MSETNX', KEYS[1], 1, KEYS[2], 1, KEYS[3], 1",
+      "'LMOVE', 'jobs', KEYS[1], 'LEFT', 'LEFT'",
+      "'SUNIONSTORE', KEYS[1], 'tags', KEYS[2]",
+      "'COPY', 'tags', KEYS[1]",
+      "'SORT', 'jobs', 'STORE', KEYS[1]",
+    ])('catches the OOM of %s, which changes nothing', (call) => {
+      expect(lua(`return 'caught ' .. redis.pcall(${call}).err:sub(1, 3)`)).toBe(bulk('caught OOM'));
+      expect(client.call(['EXISTS', ...KEYS], 'LLEN jobs')).toBe(':0\r\n:2\r\n');
+    });
+  });
+
+  it('serves the new callers of a rate limiter only within the overdraft', () => {
+    const transactions = { ...STORAGE_DEFAULTS.transactions, maxBytes: 1024 * 1024 };
+    const client = clientOf(deployment(mode, {}, { storage: { transactions } }));
+    client.call('STORE CREATE full MAXMEMORY 1mb POLICY noeviction', 'SELECT full');
+    const limiter = `redis.call('ZREMRANGEBYSCORE', KEYS[1], 0, 1) redis.call('ZADD', KEYS[1], 5, string.rep('x', 50000)) return 1`;
+    let served = 0;
+    while (client.call(['SET', `{k}fill${served++}`, 'x'.repeat(50_000)]) === '+OK\r\n');
+    served = 0;
+    while (served < 200 && client.lua(limiter, '1', `{k}${served}`) === ':1\r\n') served++;
+    expect(client.lua(limiter, '1', '{k}next')).toMatch(/^-OOM/);
+    expect(served).toBeGreaterThan(2);
+    expect(served).toBeLessThan(25);
   });
 });
 

@@ -110,6 +110,8 @@ export class ItemRunner implements ScriptEnvironment {
   private scriptReplyAt = 0;
   /** Before a script's first command, its polls check the time often enough. */
   private hasCalled = false;
+  /** True once the script has run a write command in a full store. */
+  private hasRunWrite = false;
   /** True once a command of the run has used a key. */
   private hasUsedKey = false;
   /** The reply to the script's last command. */
@@ -266,6 +268,7 @@ export class ItemRunner implements ScriptEnvironment {
         this.runCommand(command, request, database, undefined) ??
         this.checkSize();
       this.hasCalled = true;
+      this.hasRunWrite ||= this.run.isOutOfMemory && command.flags.includes('write');
     }
     if (this.interruption !== undefined) return undefined;
     const { callReply } = this;
@@ -342,7 +345,7 @@ export class ItemRunner implements ScriptEnvironment {
     const { reply, scripts } = this.parts;
     if (this.run.step !== undefined) throw new DecodeError('a script cannot run on a draft');
     this.script = item;
-    this.hasCalled = false;
+    this.hasCalled = this.hasRunWrite = false;
     this.interruption = undefined;
     this.scriptReplyAt = reply.length;
     const result = scripts.run(item, this);
@@ -356,11 +359,11 @@ export class ItemRunner implements ScriptEnvironment {
     return undefined;
   }
 
-  /** As in Redis, a script that has changed something may continue in a full store, though only by a bounded amount. */
+  /** As in Redis, a script that has begun to write may continue in a full store, though only by a bounded amount. */
   private refusesForMemory(command: StorageCommand): boolean {
     if (!this.run.isOutOfMemory || !command.flags.includes('denyoom')) return false;
     if (this.isOverHardLimit(this.run)) return true;
-    return this.parts.workspace.recordBytes === 0 && !allowsOom(this.script as ScriptItem);
+    return this.parts.workspace.recordBytes === 0 && !allowsOom(this.script as ScriptItem, this.hasRunWrite);
   }
 
   /** Whether the command has the run's first key, and that is in another partition. This node's memory then does not matter. */

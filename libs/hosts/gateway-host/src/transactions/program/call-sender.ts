@@ -3,16 +3,19 @@ import {
   type CommandTable,
   hasFollowUps,
   type Request,
+  SpanningRequest,
   type Step,
   type Steps,
   type StorageCommand,
 } from '#libs/commands';
-import { assert } from '#libs/foundation/kernel';
+import { assert, BOUNDS, latin1Text } from '#libs/foundation/kernel';
 import { RequestScanner } from '#libs/protocol/resp';
 import type { CommandItem } from '#libs/protocol/wire';
 import { withLargerPages } from './larger-pages.js';
 import { type AcrossContext, isOneGroup, partitionOfCommand, runAcross } from '../multi-key/run-across.js';
 import type { Rewinds } from './rewinds.js';
+
+const OOM_PREFIX = '-OOM ';
 
 export interface CallSenderParts {
   readonly commands: CommandTable;
@@ -22,8 +25,8 @@ export interface CallSenderParts {
   contextOf(item: CommandItem): AcrossContext;
   /** Adds the follow-ups that the steps ask for. */
   followed(steps: Steps): Steps;
-  /** As on a storage node, a script may write to a full store if it has `allow-oom` or has changed something. */
-  allowsOom(): boolean;
+  /** As on a storage node, a script may write to a full store if it has `allow-oom` or has begun to write. */
+  allowsOom(hasRunWrite: boolean): boolean;
 }
 
 export class CallSender {
@@ -31,6 +34,9 @@ export class CallSender {
   /** For each call of the last batch, the position of its first step. */
   private starts: number[] = [];
   private batchSteps: readonly Step[] = [];
+  /** The position of the first write command in the last batch. */
+  private firstWrite = Infinity;
+  private hasRunWrite = false;
 
   constructor(private readonly parts: CallSenderParts) {}
 
@@ -39,19 +45,28 @@ export class CallSender {
     return isOneGroup(command, request, this.parts.contextOf(item));
   }
 
-  /** OOM is the reply of a call that is a single step. It aborts a call of several steps, which must not be applied in part. */
+  /**
+   * OOM is the reply of a call that is a single step. A call of several steps must not be applied in part, so a refused step
+   * aborts the transaction. If a full store would refuse such a call, its partitions are therefore asked first.
+   */
   *send(call: CommandItem): Steps {
     const { scanner } = this;
     const command = this.scan(call);
     const context = this.parts.contextOf(call);
-    const allowsOom = this.parts.allowsOom();
+    let allowsOom = this.parts.allowsOom(this.hasRunWrite);
     const repliesOom = partitionOfCommand(command, scanner, context) !== undefined;
+    if (!allowsOom && !repliesOom && command.flags.includes('denyoom')) {
+      const refusal = (yield memoryProbes(new SpanningRequest(command, scanner, context))).find(isOutOfMemory);
+      if (refusal !== undefined) return refusal;
+      allowsOom = true;
+    }
     const steps = this.parts.followed(runAcross(command, scanner, context));
     let next = steps.next([]);
     while (next.done !== true) {
       for (const { partition } of next.value) this.parts.calledPartitions.add(partition);
       next = steps.next(yield next.value.map((step) => flagged(step, allowsOom, repliesOom)));
     }
+    this.hasRunWrite ||= command.flags.includes('write') && !isOutOfMemory(next.value);
     return next.value;
   }
 
@@ -60,11 +75,14 @@ export class CallSender {
    * might not be the right reply after the calls before it. {@link keep} must follow.
    */
   *sendBatch(calls: readonly CommandItem[]): Steps<Uint8Array[]> {
-    const allowsOom = this.parts.allowsOom();
+    const allowsOom = this.parts.allowsOom(this.hasRunWrite);
     const group: Step[] = [];
     const starts = [0];
-    const begun = calls.map((call) => {
-      const steps = runAcross(this.scan(call), this.scanner, this.parts.contextOf(call));
+    this.firstWrite = Infinity;
+    const begun = calls.map((call, nth) => {
+      const command = this.scan(call);
+      if (nth < this.firstWrite && command.flags.includes('write')) this.firstWrite = nth;
+      const steps = runAcross(command, this.scanner, this.parts.contextOf(call));
       const first = steps.next([]);
       if (first.done !== true) for (const step of first.value) group.push(flagged(step, allowsOom, false));
       starts.push(group.length);
@@ -87,6 +105,7 @@ export class CallSender {
   /** Takes back all but the first calls of the last batch. */
   keep(calls: number): void {
     this.parts.rewinds.keepBefore(this.starts[calls]);
+    this.hasRunWrite ||= this.firstWrite < calls;
     for (let i = 0; i < this.starts[calls]; i++) this.parts.calledPartitions.add(this.batchSteps[i].partition);
   }
 
@@ -98,6 +117,19 @@ export class CallSender {
     if (paged !== undefined) scanner.scan(paged, 0, paged.length);
     return command;
   }
+}
+
+/** Returns a step for each partition of the keys. It has an invalid expiry, so it gets either OOM or another error, and changes nothing. */
+function memoryProbes(request: SpanningRequest): Step[] {
+  const { keys, words } = request;
+  if (keys.some((index) => words[index].length > BOUNDS.maxKeyBytes)) return [];
+  return Array.from(request.keysByPartition().values(), ([index]) =>
+    flagged(request.silentStep(index, ['SETEX', words[index], '0', '']), false, true),
+  );
+}
+
+function isOutOfMemory(reply: Uint8Array): boolean {
+  return latin1Text(reply, 0, Math.min(reply.length, OOM_PREFIX.length)) === OOM_PREFIX;
 }
 
 function flagged(step: Step, allowsOom: boolean, repliesOom: boolean): Step {

@@ -157,7 +157,7 @@ export class Program {
       calledPartitions: this.calledPartitions,
       contextOf: (call) => this.contextOf(call),
       followed: (steps) => this.followed(steps),
-      allowsOom: () => allowsOom(item) || this.drafts.hasChanges,
+      allowsOom: (hasRunWrite) => allowsOom(item, hasRunWrite) || this.drafts.hasChanges,
     });
     const { isStopped, reply, afterCommit } = yield* this.scripts.run(item, sender);
     if (isStopped) return reply;
