@@ -50,7 +50,7 @@ export function diagnosticsCases(target: AskTarget): void {
         await first.config('SET', 'slowlog-log-slower-than', '0');
         try {
           await first.get('logged');
-          const entries = (await last.slowlog('GET', 128)) as unknown[][];
+          const entries = (await last.call('SLOWLOG', 'GET', 128, 'WITHDETAILS')) as unknown[][];
           const entry = entries.find((each) => String(each[3]) === 'get,logged');
           expect(entry?.slice(4)).toEqual([
             expect.stringMatching(/:\d+$/),

@@ -26,7 +26,7 @@ const OTHER_ARGUMENTS = new Set([
   'command|getkeysandflags',
 ]);
 
-/** Options that are newer than Redis 7.0, by command. WITHTYPE is from Upstash. */
+/** Options that are newer than Redis 7.0, by command. WITHTYPE is from Upstash, and WITHDETAILS is our own. */
 const NEWER_OPTIONS = {
   zinter: ['count'],
   zinterstore: ['count'],
@@ -35,6 +35,7 @@ const NEWER_OPTIONS = {
   zscan: ['noscores'],
   scan: ['withtype'],
   select: ['store'],
+  'slowlog|get': ['withdetails'],
   set: ['ifeq-value', 'ifne-value', 'ifdeq-digest', 'ifdne-digest'],
   xadd: ['condition', 'idmp'],
   xtrim: ['condition'],

@@ -12,6 +12,7 @@ export interface SlowLogEntry {
   /** The arguments, shortened and without secrets. */
   readonly words: readonly string[];
   readonly clientAddress: string;
+  readonly clientName: string;
   /** The client's name, if it has one, followed by `field=value` pairs that say where the request ran. */
   readonly description: string;
 }

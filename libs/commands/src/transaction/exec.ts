@@ -13,7 +13,6 @@ export const exec = defineGatewayCommand({
   summary: 'Runs the queued commands atomically, unless a watched key has changed.',
   complexity: 'That of the queued commands.',
   differences:
-    'Commands that run on the gateway, such as `PUBLISH` and `CONFIG SET`, run after the others have been committed. ' +
-    'The slow log records a slow transaction as `EXEC`.',
+    'Commands that run on the gateway, such as `PUBLISH` and `CONFIG SET`, run after the others have been committed.',
   run: ({ reply }) => reply.error('ERR EXEC without MULTI'),
 });

@@ -130,13 +130,15 @@ describe('a standalone server and its log', () => {
     client.call('set slow value');
     cluster.advance(50);
     cluster.resumeDisks();
-    expect(client.call('slowlog get')).toMatch(/:50000\r\n\*3\r\n\$3\r\nset\r\n\$4\r\nslow\r\n.*node=s1/s);
+    expect(client.call('slowlog get 10 withdetails')).toMatch(
+      /:50000\r\n\*3\r\n\$3\r\nset\r\n\$4\r\nslow\r\n.*node=s1/s,
+    );
     expect(client.call('info commandstats')).toContain('cmdstat_set:calls=1,usec=50000,');
   });
 
   it.each([
     ['runs', ['set a 1', 'set b 1'], 'set'],
-    ['transactions', ['multi', 'incr n', 'exec'], 'EXEC'],
+    ['transactions', ['multi', 'incr n', 'exec'], 'incr'],
   ])('records a slow command, and only that, among many pipelined %s', (_, commands, name) => {
     const { cluster, client } = standalone({ gateway: { latencyEventMs: 10 } });
     const stall = (ms: number, times: number) => {

@@ -51,8 +51,7 @@ export class ExecutionDeadline {
     this.overtimeMs = OVERTIME_SHARE * runMs;
   }
 
-  isExceeded(): boolean {
-    const nowMs = this.clock.monotonicMs();
+  isExceeded(nowMs = this.clock.monotonicMs()): boolean {
     if (nowMs <= this.atMs) return false;
     if (this.overtimeMs === 0) return true;
     this.atMs = nowMs + this.overtimeMs;

@@ -109,7 +109,7 @@ export function decodeTimings(frame: Uint8Array): OperationTimings {
 export interface OperationCost {
   readonly incarnation: number;
   readonly operationId: number;
-  /** The call's position in its run, or 0. */
+  /** The call's position in its run, or the number of a transaction's command from 1. Otherwise 0. The reports of a transaction add up. */
   readonly call: number;
   readonly ms: number;
 }

@@ -30,8 +30,14 @@ export class NodeCosts {
   latestMs = -Infinity;
   private readonly reports: Report[] = [];
   private readonly sumsMs = new WeakMap<object, number>();
+  private readonly itemsMs = new WeakMap<object, Map<number, number>>();
 
-  add(nodeId: string, owner: CostOwner, ms: number, atMs: number): void {
+  /** `item` is the number of a transaction's command from 1, or 0 for the rest of its time. */
+  add(nodeId: string, owner: CostOwner, ms: number, atMs: number, item = 0): void {
+    if (typeof owner === 'object' && item > 0) {
+      const items = this.itemsMs.get(owner) ?? new Map<number, number>();
+      this.itemsMs.set(owner, items.set(item, (items.get(item) ?? 0) + ms));
+    }
     if (typeof owner === 'object') this.sumsMs.set(owner, (this.sumsMs.get(owner) ?? 0) + ms);
     if (this.reports.length === MAX_REPORTS) this.reports.shift();
     this.reports.push({ nodeId, ordinal: typeof owner === 'object' ? 0 : owner, ms, atMs });
@@ -47,6 +53,11 @@ export class NodeCosts {
       if (report.ordinal >= owner && report.ordinal < owner + count) ms += report.ms;
     }
     return ms;
+  }
+
+  /** Returns the times of a transaction's costly commands, by their numbers. */
+  ofItems(owner: CostOwner | undefined): ReadonlyMap<number, number> | undefined {
+    return typeof owner === 'object' ? this.itemsMs.get(owner) : undefined;
   }
 
   /** Returns the time that a node, or all if the id is empty, has reported for any command since `startedMs`. */

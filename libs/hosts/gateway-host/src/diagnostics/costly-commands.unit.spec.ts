@@ -55,6 +55,18 @@ describe.each([
     expect(stat(name, 'p99.9') / 200_000).toBeCloseTo(1, 0);
     expect(Math.max(stat(name, 'p50'), stat('get', 'p99.9'), stat('lrem', 'p50'))).toBeLessThan(1_000);
   });
+
+  it.each([
+    ['first', [], ['lrange {a}costly 0 -1', 'lrange {a}cheap 0 -1', 'incr {a}n']],
+    ['last', [], ['incr {a}n', 'lrange {a}cheap 0 -1', 'lrange {a}costly 0 -1']],
+    ['after a WATCH', ['watch {a}n'], ['incr {a}n', `eval ${SCRIPT} 1 {a}costly`, 'lrange {a}cheap 0 -1']],
+  ])('the slow log has only the costly command of a transaction: %s', (_place, before, commands) => {
+    const { cluster, client, logged } = rig(options);
+    client.call(...before, 'multi', ...commands, 'exec');
+    cluster.advance(100);
+    client.socket.take();
+    expect(logged()).toEqual([[200_000, commands.find((each) => each.includes('costly'))]]);
+  });
 });
 
 it('logs a costly share of a command that is split over nodes', () => {

@@ -44,7 +44,7 @@ export class SlowLog {
     };
   }
 
-  add({ durationMicros, clientAddress, description, words }: Omit<SlowLogEntry, 'id' | 'atMs'>): void {
+  add({ durationMicros, clientAddress, description, words }: Omit<SlowLogEntry, 'id' | 'atMs' | 'clientName'>): void {
     const wallMs = this.parts.clock.wallMs();
     this.lastMicros = Math.max(this.lastMicros + 1, Math.floor(wallMs * 1000));
     this.added++;
@@ -110,12 +110,15 @@ function byRecency(a: Row, b: Row): number {
 }
 
 function entryOf(row: Row, id: number): SlowLogEntry {
+  const description = textAt(row, 4);
   return {
     id,
     atMs: numberAt(row, 1),
     durationMicros: numberAt(row, 2),
     clientAddress: textAt(row, 3),
-    description: textAt(row, 4),
+    // A name can look like a pair, so the pairs start at the last `gateway=`.
+    clientName: /^(.*) gateway=/.exec(description)?.[1] ?? '',
+    description,
     words: row.slice(5).map(String),
   };
 }

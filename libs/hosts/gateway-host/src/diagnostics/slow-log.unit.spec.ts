@@ -16,6 +16,7 @@ describe('SLOWLOG', () => {
     cluster.advance(300);
     cluster.network.release();
     const entries = two.ask('slowlog get');
+    expect(two.ask('slowlog get 10 withdetails')).toEqual([entries[0].with(5, 'app gateway=g1 node=s2 store=default')]);
     expect(entries).toEqual([
       [
         expect.any(Number),
@@ -23,7 +24,7 @@ describe('SLOWLOG', () => {
         300_000,
         ['set', keyOn('s2'), 'v'],
         one.socket.remoteAddress,
-        'app gateway=g1 node=s2 store=default',
+        'app',
       ],
     ]);
     one.socket.take();
@@ -34,7 +35,7 @@ describe('SLOWLOG', () => {
     const { cluster, one, two, keyOn } = stalling('s2');
     one.call(`get ${keyOn('s2')}`, `mset ${keyOn('s1')} a ${keyOn('s2')} b`);
     cluster.advance(2100);
-    const entries = two.ask('slowlog get');
+    const entries = two.ask('slowlog get 10 withdetails');
     expect(wordsOf(entries)).toEqual([`mset ${keyOn('s1')} a ${keyOn('s2')} b`, `get ${keyOn('s2')}`]);
     for (const entry of entries) {
       expect(entry[2]).toBeGreaterThanOrEqual(2_000_000);
@@ -49,7 +50,7 @@ describe('SLOWLOG', () => {
     hosts[0].execute(encodeCommand(['get', keyOn('s1')]), { store: 'default', database: 0, trace }, () => undefined);
     cluster.advance(50);
     cluster.network.release();
-    expect(two.ask('slowlog get')[0].slice(4)).toEqual([
+    expect(two.ask('slowlog get 1 withdetails')[0].slice(4)).toEqual([
       'internal:0',
       expect.stringContaining(`trace=${'ab'.repeat(16)}`),
     ]);
@@ -123,6 +124,58 @@ describe('SLOWLOG', () => {
     cluster.advance(50);
     cluster.network.release();
     expect(two.ask('slowlog get').map((entry) => [entry[3][0], entry[2]])).toEqual([['smembers', 50_000]]);
+  });
+
+  it.each(['', 'billing', 'gateway=g9'])('has only the name "%s" in the last field', (name) => {
+    const { one, two } = twoGateways({ slowLogMicros: 0 });
+    one.call(['client', 'setname', name], 'set k v');
+    expect(two.ask('slowlog get 1')[0].slice(3)).toEqual([['set', 'k', 'v'], one.socket.remoteAddress, name]);
+  });
+
+  it.each([
+    ['in one partition', ['set {a}1 x', 'incr {a}2']],
+    ['across partitions', ['set a x', 'mset b 1 c 2 d 3', 'incr e']],
+    ['with a script', ['set {a}1 x', 'eval return(1) 1 {a}2']],
+    ['with a gateway command', ['set a x', 'publish news 1']],
+  ])('shows the commands of a transaction %s, and not EXEC', (_, commands) => {
+    const { cluster, one, two } = twoGateways({ slowLogMicros: 0 });
+    one.call('client setname app');
+    for (const isPipelined of [false, true]) {
+      two.call('slowlog reset');
+      const transaction = ['multi', ...commands, 'exec'];
+      cluster.advance(1);
+      if (isPipelined) one.call(...transaction);
+      else for (const command of transaction) one.call(command);
+      const entries = two.ask('slowlog get').filter((entry) => entry[5] === 'app');
+      expect(wordsOf(entries).toReversed()).toEqual(['multi', ...commands]);
+    }
+  });
+
+  it('shows no command of a transaction that a watched key has ended', () => {
+    const { one } = twoGateways({ slowLogMicros: 0 });
+    for (const command of ['watch a', 'set a 1', 'multi', 'incr a', 'exec']) one.call(command);
+    expect(wordsOf(one.ask('slowlog get'))).toEqual(['multi', 'set a 1', 'watch a']);
+  });
+
+  it('divides the wait of a transaction among its commands, but not a timeout', () => {
+    const { cluster, one, two, keyOn } = stalling('s2');
+    const commands = [`set ${keyOn('s2')} 1`, `incr ${keyOn('s2')}`];
+    const logged = () => two.ask('slowlog get 2 withdetails').map((entry) => [entry[3].join(' '), entry[2], entry[5]]);
+    one.call('multi', ...commands, 'exec');
+    cluster.advance(300);
+    cluster.network.release();
+    expect(logged().toReversed()).toEqual(commands.map((each) => [each, 150_000, 'gateway=g1 store=default']));
+    cluster.network.rule = ({ subject }) => (subject === 'hc.t.v1.op.s2' ? 'keep' : 'deliver');
+    let replies = one.call('multi', ...commands, 'exec');
+    for (let ms = 0; ms < 30_000 && !replies.includes('-'); ms += 500) {
+      cluster.advance(500);
+      replies += one.socket.take();
+    }
+    expect(replies).toContain('-TIMEOUT');
+    expect(logged().toReversed()).toEqual(
+      commands.map((each) => [each, expect.any(Number), 'gateway=g1 store=default error=TIMEOUT']),
+    );
+    expect(logged()[0][1]).toBeGreaterThanOrEqual(2_000_000);
   });
 
   it('shortens requests as Redis does', () => {

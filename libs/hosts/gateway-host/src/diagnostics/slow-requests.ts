@@ -18,6 +18,7 @@ import { clientAddress } from '../sessions/client-address.js';
 import type { LatencyEvents } from './latency-events.js';
 import { PipelineShares } from './pipeline-shares.js';
 import type { SlowLog } from './slow-log.js';
+import { SlowTransactions } from './slow-transactions.js';
 
 /**
  * Under overload every request is slow, and recording them all would add to the load. The limit applies to each node
@@ -69,9 +70,11 @@ export class SlowRequests implements SlowOperations {
   private readonly recorded = new Map<string, number>();
   private second = 0;
   private readonly parsers = newParsers();
+  private readonly transactions: SlowTransactions;
 
   constructor(private readonly parts: SlowRequestsParts) {
     this.shares = new PipelineShares(parts.statistics.requests, parts.statistics.costs);
+    this.transactions = new SlowTransactions(parts.commands, parts.statistics.costs);
     this.timed = new Uint8Array(parts.commands.maxId + 1);
     for (const { id, name, flags } of parts.commands.all()) {
       this.timed[id] = UNTIMED.has(name) || flags.includes('blocking') ? 0 : flags.includes('fast') ? 2 : 1;
@@ -112,15 +115,18 @@ export class SlowRequests implements SlowOperations {
     error: string,
   ): void {
     const commandId = operations.commandIds[slot];
-    if (this.timed[commandId] === 0) return;
     const frame = operations.frames[slot];
+    const sink = operations.sinks[slot];
+    const hasRecord = (frame?.bytes ?? operations.records[slot]) !== undefined;
+    if (sink?.hasItems === false && hasRecord)
+      this.transactions.keep(sink, operations.records[slot] ?? records.viewOf(slot));
+    if (this.timed[commandId] === 0) return;
     const partition = operations.partitions[slot];
     const nodeId = frame?.link.nodeId ?? routing?.nodes[routing.servingOf[partition]]?.nodeId ?? '';
     const startedMs = operations.startedMs[slot];
     const durationMs = nowMs - startedMs;
     // An operation that was held or sent again has spent its earlier time elsewhere.
     this.parts.events.onNodeDelay(nodeId, frame?.bytes === undefined ? durationMs : nowMs - frame.sentAtMs);
-    const sink = operations.sinks[slot];
     const { steps, split } = sink ?? {};
     if (steps !== undefined) return steps.noteSlow(nodeId, durationMs);
     if (split?.isLastSubRequest === false) return;
@@ -130,7 +136,7 @@ export class SlowRequests implements SlowOperations {
     const owner = sink && costOwnerOf(sink, operations.ordinals[slot]);
     const call = { session: error === 'TIMEOUT' ? undefined : session, command, startedMs };
     const ownMs = this.shares.ownMs(call, owner, nodeId, nowMs);
-    if (!this.admits(nodeId, ownMs, nowMs) || (frame?.bytes ?? operations.records[slot]) === undefined) return;
+    if (!this.admits(nodeId, ownMs, nowMs) || !hasRecord) return;
     const { store, traceId, words } = this.readRecord(command, () => operations.records[slot] ?? records.viewOf(slot));
     const request = { command, session, startedMs, durationMs, nodeId, store, slot, partition, traceId };
     const shown = shownWords(split?.head?.toRequest() ?? words, SLOW_LOG_WORDS);
@@ -194,7 +200,20 @@ export class SlowRequests implements SlowOperations {
     const place = { nodeId, store: this.storeName(storeId), slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : sampledTraceId(trace, 0);
     const request = { command, session, startedMs, durationMs, ...place, error, traceId };
-    this.record(request, shownWords(requestOfWords(words()), SLOW_LOG_WORDS), ownMs);
+    if (ended.items === undefined) this.record(request, shownWords(requestOfWords(words()), SLOW_LOG_WORDS), ownMs);
+    else this.recordTransaction(request, ended, ownMs, nowMs);
+  }
+
+  /** The hook gets the whole transaction, and the log those of its commands that are slow by themselves. */
+  private recordTransaction(request: SlowRequest, ended: EndedCommand, ownMs: number, nowMs: number): void {
+    if (isUnrecorded(request)) return;
+    this.onSlow(request);
+    const slow = this.transactions.commandsOf(ended, ownMs).filter((each) => each.ownMs >= this.logThresholdMs);
+    for (const [nth, each] of slow.entries()) {
+      // The transaction's own admission covers its first entry.
+      if (nth > 0 && !this.admits(request.nodeId, each.ownMs, nowMs)) return;
+      this.log(request, shownWords(requestOfWords(each.words), SLOW_LOG_WORDS), each.ownMs);
+    }
   }
 
   private storeName(storeId: number): string {
@@ -225,8 +244,12 @@ export class SlowRequests implements SlowOperations {
   }
 
   private record(request: SlowRequest, words: readonly string[], ownMs: number): void {
-    if (request.session?.isObserver === true || request.session?.isStep === true) return;
+    if (isUnrecorded(request)) return;
     this.onSlow(request);
+    this.log(request, words, ownMs);
+  }
+
+  private log(request: SlowRequest, words: readonly string[], ownMs: number): void {
     const { session, nodeId, store, traceId, error } = request;
     const place = pair('gateway', this.parts.options.nodeId) + pair('node', nodeId) + pair('store', store);
     this.parts.log.add({
@@ -236,6 +259,10 @@ export class SlowRequests implements SlowOperations {
       description: `${session?.name ?? ''}${place}${pair('trace', traceId)}${pair('error', error)}`.trimStart(),
     });
   }
+}
+
+function isUnrecorded({ session }: SlowRequest): boolean {
+  return session?.isObserver === true || session?.isStep === true;
 }
 
 function sessionOf(operations: RoutedOperations['operations'], slot: number): GatewaySession | undefined {

@@ -35,7 +35,7 @@ describe('a SCAN of many steps', () => {
   it('is one slow request, as the client sent it, and blames no node', () => {
     const { host, nodes, totalMs, ask } = scanned(() => 40);
     expect(nodes.length).toBeGreaterThan(3);
-    expect(ask('slowlog get').map((entry: unknown[]) => [entry[2], entry[3], entry[5]])).toEqual([
+    expect(ask('slowlog get 10 withdetails').map((entry: unknown[]) => [entry[2], entry[3], entry[5]])).toEqual([
       [totalMs * 1000, ['scan', '0', 'match', 'none*'], 'gateway=g1 store=default'],
     ]);
     expect(ask('latency latest')).toEqual([['command', expect.any(Number), totalMs, totalMs]]);
@@ -47,7 +47,7 @@ describe('a SCAN of many steps', () => {
 
   it('names the node that took most of the time, with the time of its own step', () => {
     const { nodes, totalMs, ask } = scanned((step) => (step === 1 ? 300 : 5));
-    expect(ask('slowlog get').map((entry: unknown[]) => entry[5])).toEqual([
+    expect(ask('slowlog get 10 withdetails').map((entry: unknown[]) => entry[5])).toEqual([
       `gateway=g1 node=${nodes[1]} store=default`,
     ]);
     expect(ask('latency latest').map((event: unknown[]) => [event[0], event[3]])).toEqual([
@@ -65,7 +65,7 @@ describe('a SCAN of many steps', () => {
 
   it('is logged with its error, and not counted, if it times out', () => {
     const { nodes, ask } = scanned(() => 2100);
-    expect(ask('slowlog get')[0][5]).toBe(`gateway=g1 node=${nodes[0]} store=default error=TIMEOUT`);
+    expect(ask('slowlog get 10 withdetails')[0][5]).toBe(`gateway=g1 node=${nodes[0]} store=default error=TIMEOUT`);
     expect(ask('latency histogram scan')).toEqual([]);
   });
 });

@@ -337,7 +337,7 @@ export class OperationRouter {
     const entry = operations.entryOf(operationId);
     if (incarnation !== link.incarnation || entry < 0) return;
     const owner = costOwnerOf(operations.sinks[entry] as ReplySink, operations.ordinals[entry] + call);
-    this.base.statistics.costs.add(link.nodeId, owner, ms, this.clock.monotonicMs());
+    this.base.statistics.costs.add(link.nodeId, owner, ms, this.clock.monotonicMs(), call);
   }
 
   /** Applies a new table. A partition whose route has changed waits for the replies of its old primary. */

@@ -1,4 +1,5 @@
 import type { CommandRow } from '#libs/commands';
+import type { TransactionItem } from '#libs/protocol/wire';
 import type { CostOwner } from '../context/node-costs.js';
 import type { InFlightRecords } from '../in-flight/in-flight-records.js';
 import type { NodeLink } from '../in-flight/node-link.js';
@@ -30,6 +31,8 @@ export interface EndedCommand {
   readonly storeId: number;
   /** Returns the arguments as the client sent them. Under overload, few slow commands are recorded. */
   readonly words: () => readonly Uint8Array[];
+  /** Set for EXEC. Returns the items that have run, or undefined if only the request of its operation has them. */
+  readonly items?: (() => readonly TransactionItem[] | undefined) | undefined;
   /** The encoded request context, if the command has one. */
   readonly trace: Uint8Array | undefined;
   /** The client's session, or a sink in front of it. */

@@ -37,6 +37,8 @@ export interface ReplySink {
   readonly isAttempt?: boolean;
   /** True for a transaction request that changes nothing. */
   readonly isRead?: boolean;
+  /** False for a transaction whose commands are left only in the request of its operation. */
+  readonly hasItems?: boolean;
   readonly ticket?: HeldTicket | undefined;
   /** Called if the operation will be sent again. Later operations in other partitions may run before it. */
   onRejected?(): void;

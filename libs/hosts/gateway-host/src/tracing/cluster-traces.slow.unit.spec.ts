@@ -21,7 +21,7 @@ describe('a slow request that was not sampled', () => {
     const tree = ['SET', `  send ${primary}`, '    storage.quorum_wait', `      replicate ${replicas[0]}`];
     expect(treeOf(named('SET'))).toEqual(tree);
     expect(spans.map(durationOf)).toEqual([60, 60, 60, 60]);
-    expect(client.call('SLOWLOG GET 1')).toContain(`trace=${hexText(named('SET').context.traceId)}`);
+    expect(client.call('SLOWLOG GET 1 WITHDETAILS')).toContain(`trace=${hexText(named('SET').context.traceId)}`);
   });
 
   it('is kept at a bounded rate', () => {

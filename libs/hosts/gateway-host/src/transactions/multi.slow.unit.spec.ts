@@ -182,7 +182,9 @@ describe('MULTI', () => {
     expect(info).toMatch(/cmdstat_exec:calls=2,.*failed_calls=0/);
     expect(info).toContain('errorstat_ERR:count=1');
     expect(info).not.toContain('cmdstat_decr');
-    expect(other.call('slowlog get 100')).toContain('*1\r\n$4\r\nEXEC\r\n');
+    const logged = other.call('slowlog get 100');
+    expect(logged).toContain('*2\r\n$4\r\nincr\r\n$1\r\na\r\n');
+    expect(logged).not.toMatch(/exec|decr/i);
   });
 
   it('limits the number and size of queued commands, and frees the queue at once', () => {

@@ -17,6 +17,8 @@ export class CostReports {
   /** Whether {@link startedMs} is the end of the previous call, so that consecutive calls share a reading. */
   private isCurrent = false;
   private startedMs = 0;
+  /** The costly commands of the running transaction. */
+  private readonly items: { readonly call: number; readonly ms: number }[] = [];
 
   constructor(
     commands: CommandTable,
@@ -30,16 +32,28 @@ export class CostReports {
   /** Returns whether the call is timed. If so, call {@link end} after it. */
   begin({ commandId }: Call): boolean {
     if (this.timed[commandId] !== 1) return (this.isCurrent = false);
+    // A call that throws has no end.
+    if (this.items.length > 0) this.items.length = 0;
     if (!this.isCurrent) this.startedMs = this.clock.monotonicMs();
     return true;
+  }
+
+  /** Takes the time of one command of the running transaction. */
+  addItem(ordinal: number, ms: number): void {
+    if (ms >= MIN_REPORTED_MS) this.items.push({ call: ordinal, ms });
   }
 
   /** Call this before the reply is sent, so that the report arrives first. */
   end(link: GatewayLink, { operationId, run, index, firstIndex }: Call): void {
     const nowMs = this.clock.monotonicMs();
-    const ms = nowMs - this.startedMs;
+    let ms = nowMs - this.startedMs;
     this.startedMs = nowMs;
     this.isCurrent = true;
+    while (this.items.length > 0) {
+      const item = this.items.pop()!;
+      link.transmit(encodeCost({ incarnation: link.incarnation, operationId, ...item }));
+      ms -= item.ms;
+    }
     if (ms < MIN_REPORTED_MS) return;
     const call = run === undefined ? 0 : index - firstIndex;
     link.transmit(encodeCost({ incarnation: link.incarnation, operationId, call, ms }));

@@ -74,6 +74,7 @@ import type { NodeTransactions } from '../transactions/node-transactions.js';
 import { TransactionPacer } from '../transactions/transaction-pacer.js';
 import { TransactionExecution } from '../transactions/transaction-execution.js';
 import type { NodeRelocations } from '../relocation/node-relocations.js';
+import type { CostReports } from './cost-reports.js';
 import { awaitsSweep, isFenced } from './placement-fence.js';
 import { ReplyEstimator } from './reply-estimator.js';
 import { readsOnlyHistory } from './waiting-operations.js';
@@ -114,6 +115,7 @@ export interface OperationExecutorParts {
   readonly cuts: NodeCuts;
   readonly relocations: NodeRelocations;
   readonly indexes: NodeIndexes;
+  readonly costs: CostReports;
   readonly clock: Clock;
   readonly digests: Digests | undefined;
   readonly logger: Logger;
@@ -156,6 +158,7 @@ export class OperationExecutor implements StorageContext {
   private readonly nodeCuts: NodeCuts;
   private readonly relocations: NodeRelocations;
   private readonly indexes: NodeIndexes;
+  private readonly costs: CostReports;
   private readonly logger: Logger;
   private readonly durability: Durability;
   private readonly shardClock: ShardClock;
@@ -194,6 +197,7 @@ export class OperationExecutor implements StorageContext {
     this.nodeCuts = parts.cuts;
     this.relocations = parts.relocations;
     this.indexes = parts.indexes;
+    this.costs = parts.costs;
     this.logger = parts.logger;
     this.clock = parts.clock;
     this.digests = parts.digests;
@@ -634,6 +638,10 @@ export class OperationExecutor implements StorageContext {
   onExported(storeId: number, key: Uint8Array): void {
     const tracker = this.running?.tracker();
     if (tracker !== undefined) this.tracking.track(tracker, storeId, key, 0, key.length);
+  }
+
+  onItemTimed(ordinal: number, ms: number): void {
+    this.costs.addItem(ordinal, ms);
   }
 
   /** Every command runs here, once it has been admitted and the keyspace has been bound to it. */

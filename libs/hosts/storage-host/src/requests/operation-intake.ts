@@ -161,9 +161,10 @@ export class OperationIntake {
       clock: parts.ports.clock,
       latestMs: parts.latestMs,
     }));
+    const costs = new CostReports(parts.commands, parts.ports.clock);
     const executor = createExecutor(
       parts,
-      { reply, keyspace, attempts, tracking, transactions, relocations },
+      { reply, keyspace, attempts, tracking, transactions, relocations, costs },
       () => this.links,
     );
     this.links = new GatewayLinks(
@@ -211,7 +212,7 @@ export class OperationIntake {
       deadlines: this.deadlines,
       tracking,
       traces: parts.traces,
-      costs: new CostReports(sources.commands, clock),
+      costs,
       work: ports.longWork ?? NO_LONG_WORK,
       endTurn,
     });
@@ -340,7 +341,10 @@ export class OperationIntake {
 
 function createExecutor(
   parts: OperationIntakeParts,
-  shared: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts' | 'tracking' | 'transactions' | 'relocations'>,
+  shared: Pick<
+    OperationExecutorParts,
+    'reply' | 'keyspace' | 'attempts' | 'tracking' | 'transactions' | 'relocations' | 'costs'
+  >,
   links: () => GatewayLinks,
 ): OperationExecutor {
   const { ports, options, commands, nodeStores, statistics, durability, shardClock } = parts;

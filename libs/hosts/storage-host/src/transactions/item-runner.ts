@@ -64,6 +64,8 @@ export interface CommandHandlers {
   runInTransaction(command: StorageCommand, item: ReceivedCommand | undefined): Outcome;
   /** Called for a key that is read for a command in another partition. */
   onExported(storeId: number, key: Uint8Array): void;
+  /** Takes the time of each command and script of an `execute` that has several. They are numbered from 1. */
+  onItemTimed(ordinal: number, ms: number): void;
 }
 
 export interface ItemRunnerParts {
@@ -144,14 +146,20 @@ export class ItemRunner implements ScriptEnvironment {
     if (this.afterCommitBytes > 0) this.commandsAfterCommit.reset();
     const { leases } = run.store;
     leases.contested = NO_CELL;
-    for (let i = 0; i < items.length; i++) {
+    const isTimed = run.step === undefined && items.length > 1;
+    for (let i = 0, ordinal = 0, beganMs = run.startedMs; i < items.length; i++) {
       const item = items[i];
       const replyAt = this.parts.reply.length;
       const interruption =
-        (i > 0 ? this.checkTime() : undefined) ??
+        (i > 0 ? this.checkTime(isTimed ? beganMs : undefined) : undefined) ??
         this.runItem(item) ??
         this.checkSize() ??
         (run.abortsOnError ? this.checkReply(i, replyAt) : undefined);
+      if (isTimed) {
+        const endMs = this.parts.clock.monotonicMs();
+        if (item.kind !== 'watch') run.handlers.onItemTimed(++ordinal, endMs - beganMs);
+        beganMs = endMs;
+      }
       if (interruption === undefined) {
         if (item.kind !== 'watch') onReplied?.();
         continue;
@@ -606,8 +614,8 @@ export class ItemRunner implements ScriptEnvironment {
     return undefined;
   }
 
-  private checkTime(): Interruption | undefined {
-    return this.deadline.isExceeded() && this.parts.workspace.isReversible
+  private checkTime(nowMs?: number): Interruption | undefined {
+    return this.deadline.isExceeded(nowMs) && this.parts.workspace.isReversible
       ? withError('TRANSACTION_TOO_SLOW')
       : undefined;
   }

@@ -1,17 +1,16 @@
 /** Ends a job: publishes its messages, counts it, and passes its reply on. */
 import { assert, latin1Bytes } from '#libs/foundation/kernel';
-import { channelKindOf, readAuditReport, readCallReport, readDenial, requestWords } from '#libs/hosts/script-host';
+import { channelKindOf, readAuditReport, readCallReport, readDenial } from '#libs/hosts/script-host';
 import { RequestScanner } from '#libs/protocol/resp';
-import type { MessageReceipt, TransactionReply } from '#libs/protocol/wire';
+import type { MessageReceipt, TransactionItem, TransactionReply } from '#libs/protocol/wire';
 import { errorWord } from '../../context/error-word.js';
 import type { TransactionOutcome } from '../../context/transaction-statistics.js';
+import { wordsOfItem } from '../../diagnostics/slow-transactions.js';
 import { publicationOf } from '../../pubsub/message-writer.js';
 import { CommandSteps } from '../../sessions/command-steps.js';
 import type { Job } from './job.js';
 import type { JobParts } from './job-parts.js';
 import { outcomeOf } from '../requests/outcomes.js';
-import { argumentsOf } from './single-item.js';
-import type { Submission } from './submission.js';
 
 const MINUS = 0x2d;
 
@@ -95,25 +94,31 @@ export class JobEnding {
     completions.begin(nowMs);
     // The slow log does not share the time of a timeout.
     if (error === 'TIMEOUT' || !completions.takesTransaction(origin, owner))
-      this.recordSlow(submission, owner, error ?? '');
+      this.recordSlow(job, outcome, owner, error ?? '');
   }
 
-  private recordSlow(submission: Submission, owner: Job | undefined, error: string): void {
+  private recordSlow(job: Job, outcome: TransactionOutcome, owner: Job | undefined, error: string): void {
+    const { submission } = job;
     const { completions } = this.parts.router;
     const { session, command, startedMs, trace } = submission.origin;
     const { storeId } = submission.footprint;
-    const words = (): readonly Uint8Array[] => wordsOf(command.name, submission);
+    const words = (): readonly Uint8Array[] => wordsOfItem(submission.items[0]) ?? [latin1Bytes(command.name)];
+    const ranItems = (): readonly TransactionItem[] | undefined => {
+      if (outcome === 'watch_failed') return [];
+      return job.hasItems ? submission.items : undefined;
+    };
+    const items = submission.kind === 'multi' ? ranItems : undefined;
     const steps = new CommandSteps(startedMs);
-    completions.endSlowly({ steps, owner, commandId: command.id, storeId, words, trace, client: session, error });
+    completions.endSlowly({
+      steps,
+      owner,
+      commandId: command.id,
+      storeId,
+      words,
+      items,
+      trace,
+      client: session,
+      error,
+    });
   }
-}
-
-/** The words for the slow log. */
-function wordsOf(name: string, submission: Submission): readonly Uint8Array[] {
-  const item = name === 'exec' ? undefined : submission.items.at(0);
-  if (item?.kind === 'script') return requestWords(item);
-  if (item?.kind !== 'command') return [latin1Bytes(name.toUpperCase())];
-  const scanner = new RequestScanner();
-  scanner.scan(item.command, 0, item.command.length);
-  return argumentsOf(scanner);
 }
