@@ -230,7 +230,8 @@ export {
   type CursorSource,
   CursorTable,
 } from './search/cursor-table.js';
-export { definitionOf, type IndexDefinition } from './search/definitions.js';
+export { definitionOf, type IndexDefinition, maxIdleMsOf } from './search/definitions.js';
+export { IndexExpiry } from './search/index-expiry.js';
 export type { NodeSearch, OpenIndex } from './search/node-search.js';
 export { documentSource, indexedType } from './search/sources.js';
 export { missingDatabaseOf, missingDatabaseText, usesDatabase } from './connection/missing-database.js';

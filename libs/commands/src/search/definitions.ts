@@ -12,6 +12,12 @@ export interface IndexDefinition extends TableIndex {
 const FINGERPRINT_BYTES = 16;
 const parsed = new WeakMap<TableIndex, IndexDefinition>();
 
+/** Returns undefined unless the index is temporary. Most other definitions are not even parsed. */
+export function maxIdleMsOf(index: TableIndex): number | undefined {
+  const mayBeTemporary = index.definition.some((word) => word.toUpperCase() === 'TEMPORARY');
+  return mayBeTemporary ? definitionOf(index).schema.maxIdleMs : undefined;
+}
+
 /** Throws SearchError if the definition is invalid. */
 export function definitionOf(index: TableIndex): IndexDefinition {
   if (!parsed.has(index)) {

@@ -34,6 +34,11 @@ export const KEYS_PER_ROUND = 500;
 const NO_MEMORY =
   'OOM the index is incomplete, because a storage node lacks memory for it: raise the limit, or remove keys';
 
+/** The tasks that keep a temporary index. */
+const USES = new Set<string>(['search', 'aggregate', 'hybrid', 'tags', 'use'] satisfies Task[]);
+
+type ContentTask = Exclude<Task, 'use' | 'idle'>;
+
 export const hcSearch = defineStorageCommand({
   id: 1600,
   name: 'hc.search',
@@ -72,13 +77,20 @@ function answer(context: StorageContext): NodeReply {
   const awaited = search.preparedTransactions(name).filter((id) => listed === ALL_PREPARED || listed.includes(id));
   const view = awaited.length > 0 ? undefined : search.open(name, fingerprint);
   if (view === undefined) return [null, awaited];
+  if (USES.has(task)) view.noteUse();
+  if (task === 'use' || task === 'idle') return [view.idleMs(), []];
   const showsProgress = task === 'info' && (view.unscannedCount > 0 || view.state === 'full');
-  if (view.state === 'current' || showsProgress) return [perform(context, view, task as Task, words), []];
+  if (view.state === 'current' || showsProgress) return [perform(context, view, task as ContentTask, words), []];
   if (view.state === 'full') throw new SearchError(NO_MEMORY);
   return [null, []];
 }
 
-function perform({ search, nodeId }: StorageContext, view: OpenIndex, task: Task, words: readonly string[]): Value {
+function perform(
+  { search, nodeId }: StorageContext,
+  view: OpenIndex,
+  task: ContentTask,
+  words: readonly string[],
+): Value {
   switch (task) {
     case 'search':
     case 'aggregate': {

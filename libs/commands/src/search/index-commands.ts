@@ -1,7 +1,8 @@
 /** The commands that define indexes and their aliases. */
-import { findIndex, INDEX_EXISTS } from '#libs/control/cluster';
-import { parseSchema, SearchError, unknownArgument, unsupported } from '#libs/data/search';
+import { findIndex, INDEX_EXISTS, levelError } from '#libs/control/cluster';
+import { parseSchema, type Schema, SearchError, unknownArgument, unsupported } from '#libs/data/search';
 import type { Task } from '#libs/foundation/kernel';
+import { RespError } from '#libs/protocol/resp';
 import type { WriteReply } from '../context/procedure.js';
 import { word } from '../table/argument-docs.js';
 import type { ArgumentDoc } from '../table/command-row.js';
@@ -12,7 +13,7 @@ import { defineSearchCommand, INDEX, keysOf, type SearchCall } from './search-ca
 import { checkPaths } from './sources.js';
 
 /** Ends the deletion of an index's documents if clients add them just as fast. */
-const MAX_DELETE_ROUNDS = 100_000;
+export const MAX_DELETE_ROUNDS = 100_000;
 const ALIAS: ArgumentDoc = { name: 'alias', type: 'string' };
 const FIELDS: ArgumentDoc = { name: 'field', type: 'string', multiple: true };
 const BUILDS = 'O(1). The storage nodes then index the keys in the background.';
@@ -26,11 +27,18 @@ export const INDEX_COMMANDS = [
     summary: 'Creates a search index on hashes or JSON documents.',
     complexity: BUILDS,
     arguments: [INDEX, { name: 'option', type: 'string', optional: true, multiple: true }, word('SCHEMA'), FIELDS],
-    run(call, [name, ...words]) {
-      checkDefinition(call, words);
+    *run(call, [name, ...words], featureLevel) {
+      const schema = checkDefinition(call, words);
+      const isTemporary = schema.maxIdleMs !== undefined;
+      const tooEarly = isTemporary ? levelError('TEMPORARY', 'temporaryIndexes', featureLevel) : undefined;
+      if (tooEarly !== undefined) throw new SearchError(tooEarly);
+      // Its expiry deletes the documents.
+      if (isTemporary) call.authorize(schema, 'W');
       // Some programs repeat this command before every write, which must not load the coordinators.
       if (findIndex(call.procedure.store, name) !== undefined) throw new SearchError(INDEX_EXISTS);
-      return call.change({ action: 'create', name, words });
+      const reply = yield* call.change({ action: 'create', name, words });
+      if (isTemporary) yield* restartIdleTime(call, name);
+      return reply;
     },
   }),
   defineSearchCommand({
@@ -59,10 +67,13 @@ export const INDEX_COMMANDS = [
     arity: -2,
     access: 'write',
     isDangerous: true,
-    summary: 'Removes an index. With DD, it first deletes the indexed keys.',
+    summary: 'Removes an index. With DD, or if the index is temporary, it first deletes the indexed keys.',
     complexity: 'O(1), or with DD O(N) where N is the number of documents.',
     arguments: [INDEX, word('DD', { optional: true })],
-    run: (call, [name, ...options]) => drop(call, call.index(name), hasOption(options, 'DD')),
+    run(call, [name, ...options]) {
+      const index = call.index(name);
+      return drop(call, index, hasOption(options, 'DD') || index.schema.maxIdleMs !== undefined);
+    },
   }),
   defineSearchCommand({
     id: 1614,
@@ -127,10 +138,20 @@ export const INDEX_COMMANDS = [
   }),
 ];
 
-function checkDefinition(call: SearchCall, definition: readonly string[]): void {
+function checkDefinition(call: SearchCall, definition: readonly string[]): Schema {
   const schema = parseSchema(definition);
   checkPaths(schema);
   call.authorize(schema, 'R');
+  return schema;
+}
+
+/** A node that has not noticed the drop of an equal index still has its idle time. The index exists even if this fails. */
+function* restartIdleTime(call: SearchCall, name: string): Task {
+  try {
+    yield* call.ask(call.index(name), 'use', []);
+  } catch (error) {
+    if (!(error instanceof SearchError || error instanceof RespError)) throw error;
+  }
 }
 
 /** Refuses any other option. redis-py sends an empty argument in place of an option that it leaves out. */

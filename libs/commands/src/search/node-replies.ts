@@ -4,7 +4,7 @@ import { latin1Text, formatDouble } from '#libs/foundation/kernel';
 import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
 import type { Request } from '../arguments/request.js';
 
-export type Task = 'search' | 'aggregate' | 'hybrid' | 'tags' | 'keys' | 'info';
+export type Task = 'search' | 'aggregate' | 'hybrid' | 'tags' | 'keys' | 'info' | 'use' | 'idle';
 
 /** A node that cannot answer yet sends no result, and the prepared transactions that it waits for, if any. */
 export type NodeReply = readonly [result: Value, awaited: readonly string[]];

@@ -5,6 +5,9 @@ export interface OpenIndex extends IndexView {
   readonly unscannedCount: number;
   /** `current` if the index has every change to the operation's partitions. `full` if it lacks the memory to get there. */
   readonly state: 'current' | 'behind' | 'full';
+  /** Returns the time since this node last had a query or stored a document of the index. */
+  idleMs(): number;
+  noteUse(): void;
 }
 
 /** A storage node's search indexes, for one operation. */

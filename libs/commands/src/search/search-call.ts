@@ -37,7 +37,7 @@ type SearchRow = Pick<CommandRow, 'id' | 'name' | 'arity' | 'summary' | 'complex
   readonly access: 'readonly' | 'write';
   readonly isDangerous?: true;
   /** May throw SearchError. `words` are the arguments after the command's name. */
-  readonly run: (call: SearchCall, words: readonly string[]) => Task<WriteReply> | WriteReply;
+  readonly run: (call: SearchCall, words: readonly string[], featureLevel: number) => Task<WriteReply> | WriteReply;
 };
 
 export function defineSearchCommand({ access, isDangerous, run, ...row }: SearchRow): GatewayCommand {
@@ -52,9 +52,10 @@ export function defineSearchCommand({ access, isDangerous, run, ...row }: Search
       const { reply, session } = context;
       if (!knowsStores(context)) return;
       if (session.database !== 0) return reply.error('ERR search indexes exist only in database 0');
+      const { featureLevel } = context.cluster;
       context.proceed('store', (procedure) => {
         const call = new SearchCall(procedure);
-        return call.run(() => run(call, wordsOf(procedure.caller.request)));
+        return call.run(() => run(call, wordsOf(procedure.caller.request), featureLevel));
       });
     },
   });

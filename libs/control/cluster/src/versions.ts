@@ -41,6 +41,8 @@ const FEATURES = {
   hotReads: 10,
   /** The file `redis-file-names` in a standalone server's data folder. */
   folderOwner: 10,
+  /** TEMPORARY in the definition of an index, and the tasks `use` and `idle` of HC.SEARCH. */
+  temporaryIndexes: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

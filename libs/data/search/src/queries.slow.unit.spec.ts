@@ -230,7 +230,9 @@ it.each([
 
 it.each([
   ['FILTER x SCHEMA t TAG', 'Syntax error'],
-  ['TEMPORARY 1 SCHEMA t TAG', 'TEMPORARY is not supported'],
+  ['NOFREQS SCHEMA t TAG', 'NOFREQS is not supported'],
+  ['TEMPORARY 0 SCHEMA t TAG', 'Bad arguments for TEMPORARY'],
+  ['TEMPORARY 1.5 SCHEMA t TAG', 'Bad arguments for TEMPORARY'],
   ['LANGUAGE chinese SCHEMA t TEXT', 'CHINESE'],
   ['SCHEMA t TEXT PHONETIC dm:en', 'PHONETIC'],
   ['SCHEMA g GEOSHAPE', 'GEOSHAPE'],

@@ -400,6 +400,7 @@ export class GatewayHost {
     this.parts.relocations.sweep(nowMs);
     if (!isStopping) this.parts.gatherer.tick(nowMs);
     if (!isStopping) this.parts.lapsedImports.tick(nowMs);
+    if (!isStopping) this.parts.temporaryIndexes.tick(nowMs);
     this.parts.blocked.sweep(nowMs);
     this.parts.crossPartition.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);

@@ -31,6 +31,7 @@ import { Restores } from './history/restores.js';
 import { takeCut } from './admin/cut-taker.js';
 import { Saves } from './admin/saves.js';
 import { LapsedImports } from './admin/lapsed-imports.js';
+import { TemporaryIndexes } from './admin/temporary-indexes.js';
 import { type NodeStats, StorageReports } from './admin/storage-reports.js';
 import { GatewayUserStorage } from './admin/user-storage.js';
 import { BlockedClients } from './blocking/blocked-clients.js';
@@ -174,6 +175,7 @@ interface LongRunning {
   readonly relocationGate: RelocationGate;
   readonly gatherer: QueueGatherer;
   readonly lapsedImports: LapsedImports;
+  readonly temporaryIndexes: TemporaryIndexes;
   readonly procedures: Procedures;
   readonly keyMigrations: KeyMigrations;
   readonly cursors: SearchCursors;
@@ -488,12 +490,17 @@ function wireLongRunning(
     reports,
     procedureIn: (store) => procedures.own(store, base.commands.byName('pexpireat') as CommandRow),
   });
+  const temporaryIndexes = new TemporaryIndexes({
+    ...base,
+    procedureIn: (store) => procedures.own(store, base.commands.byName('ft.dropindex') as CommandRow),
+  });
   return {
     feeds,
     relocations,
     relocationGate: gate,
     gatherer,
     lapsedImports,
+    temporaryIndexes,
     restores,
     procedures,
     keyMigrations,

@@ -19,7 +19,7 @@ type FieldFlag = (typeof FLAGS)[FieldType][number];
 const VECTOR_TYPES = ['FLOAT32', 'FLOAT64', 'FLOAT16', 'BFLOAT16'] as const;
 
 const LEFT_OUT = new Set(
-  'LANGUAGE_FIELD SCORE_FIELD PAYLOAD_FIELD TEMPORARY NOOFFSETS NOFIELDS NOFREQS SKIPINITIALSCAN INDEXALL'.split(' '),
+  'LANGUAGE_FIELD SCORE_FIELD PAYLOAD_FIELD NOOFFSETS NOFIELDS NOFREQS SKIPINITIALSCAN INDEXALL'.split(' '),
 );
 
 export interface VectorOptions {
@@ -54,6 +54,8 @@ export interface Schema {
   readonly language: Language;
   readonly score: number;
   readonly stopWords: ReadonlySet<string>;
+  /** For a temporary index: the time without a query or a stored document after which it expires. */
+  readonly maxIdleMs: number | undefined;
   /** By name, in the order of their positions. */
   readonly fields: ReadonlyMap<string, Field>;
 }
@@ -66,6 +68,7 @@ export function parseSchema(words: readonly string[]): Schema {
   let language: Language = 'ENGLISH';
   let score = 1;
   let stopWords = DEFAULT_STOP_WORDS;
+  let maxIdleMs: number | undefined;
   while (!reader.accept('SCHEMA')) {
     const option = reader.keyword('SCHEMA');
     if (option === 'ON') keyType = reader.choice(option, ['HASH', 'JSON']);
@@ -74,6 +77,7 @@ export function parseSchema(words: readonly string[]): Schema {
     else if (option === 'SCORE') score = reader.number(option, 0, 1);
     else if (option === 'LANGUAGE') language = reader.choice(option, LANGUAGES);
     else if (option === 'STOPWORDS') stopWords = new Set(reader.list(option).map((word) => changeCase(word)));
+    else if (option === 'TEMPORARY') maxIdleMs = 1000 * reader.integer(option, 1);
     else if (LEFT_OUT.has(option)) throw unsupported(option);
     else if (option !== 'NOHL' && option !== 'MAXTEXTFIELDS') throw unknownArgument(option);
   }
@@ -84,6 +88,7 @@ export function parseSchema(words: readonly string[]): Schema {
     language,
     score,
     stopWords,
+    maxIdleMs,
     fields: readFields(reader, keyType),
   };
 }

@@ -58,6 +58,9 @@ export class LiveIndex {
   >();
   private nextExpiryMs = Infinity;
   private chargedBytes = 0;
+  /** Set by a query or a stored document. {@link idleMs} turns it into a time, so that writes need not read the clock. */
+  isUsed = true;
+  private usedAtMs = 0;
   private readonly type: CollectionType;
   private readonly prefixes: readonly Uint8Array[];
   private readonly entry = new EntryView();
@@ -103,6 +106,13 @@ export class LiveIndex {
     return partition;
   }
 
+  /** Call this regularly, with the monotonic time. */
+  idleMs(nowMs: number): number {
+    if (this.isUsed) this.usedAtMs = nowMs;
+    this.isUsed = false;
+    return nowMs - this.usedAtMs;
+  }
+
   covers(buffer: Uint8Array, { database, keyOffset, keyLength }: EntryHeader): boolean {
     if (database !== 0) return false;
     for (const prefix of this.prefixes) {
@@ -113,6 +123,8 @@ export class LiveIndex {
 
   /** `type` is undefined if the key is being removed. */
   onChanged(partition: number, key: string, type: number | undefined): void {
+    // A deletion across partitions is undone once before its commit.
+    this.isUsed ||= type === this.type && !this.store.isStoringAgain;
     if (type !== this.type) this.remove(partition, key);
     else if (this.notedCount < MAX_NOTED_KEYS) this.note(partition, key);
     else this.backlogOf(partition).cursor = 0;

@@ -39,6 +39,7 @@ export class NodeIndexes {
     if (this.indexes.length > 0)
       this.indexes = this.indexes.filter(({ store }) => byId.get(store.definition.id) === store);
     for (const store of byId.values()) this.follow(store);
+    for (const index of this.indexes) if (index.isUsed) index.idleMs(this.parts.ports.clock.monotonicMs());
     if (this.indexes.some(({ backlogs }) => backlogs.size > 0)) this.wake();
   }
 
@@ -92,6 +93,8 @@ export class NodeIndexes {
       partitions,
       state: behind.length === 0 ? 'current' : waits(),
       unscannedCount: behind.filter((partition) => backlogs.get(partition)!.cursor !== SCAN_END).length,
+      idleMs: () => index.idleMs(this.parts.ports.clock.monotonicMs()),
+      noteUse: () => void (index.isUsed = true),
       isStray: strayTestOf(index.store, partitions),
       isExpired: (document) => index.isExpired(document, nowMs),
       open: (document) => index.open(document, nowMs),

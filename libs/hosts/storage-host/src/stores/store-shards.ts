@@ -75,6 +75,8 @@ export class StoreShards {
   readonly marks = new PressureMarks();
   readonly growth = new OwnGrowth();
   readonly overdraft = new StoreOverdraft();
+  /** True during {@link storeAgain}. */
+  isStoringAgain = false;
   readonly ownPart: OwnPart;
   /** By partition, 1 if this node holds a replica of the store. */
   readonly heldPartitions: Uint8Array;
@@ -434,9 +436,11 @@ export class StoreShards {
     // The entries need as much memory as before, but the space that they have left may be reclaimed only later.
     engine.setLimit(Infinity);
     if (compression !== undefined) compression.keptSavingBytes = savedBytes;
+    this.isStoringAgain = true;
     try {
       change();
     } finally {
+      this.isStoringAgain = false;
       if (compression !== undefined) compression.keptSavingBytes = 0;
       engine.setLimit(limitBytes);
     }

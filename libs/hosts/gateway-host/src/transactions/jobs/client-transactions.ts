@@ -64,7 +64,8 @@ export class ClientTransactions {
     const transaction = session.transaction as SessionTransaction;
     const refusal = queueRefusal(command, request, session) ?? contextRefusal(session, transaction, command);
     if (refusal !== undefined || transaction.isAborted) return refusal;
-    return transaction.searches.admit(command, request) ?? this.add(session, command, request);
+    const stores = this.router.routing?.table.stores ?? [];
+    return transaction.searches.admit(command, request, stores, session.storeId) ?? this.add(session, command, request);
   }
 
   /** As {@link queue}, for a command that the rules of transactions allow. It checks only the limits. */
