@@ -127,6 +127,7 @@ const BUNDLED_PACKAGES = `^node_modules/${anyOf([
   '@nestjs/(?:common|core|microservices|platform-express|swagger)',
   '@noble/hashes',
   '@opentelemetry/(?:exporter-[^/]+|resources|sdk-trace-node)',
+  '@sinclair/typebox',
   'class-transformer',
   'classic-level',
   'cli-progress',

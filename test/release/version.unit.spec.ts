@@ -16,7 +16,7 @@ it.each([
   ['package-lock.json', /"name": "hypercache",\s+"version": "(.*)"/g],
   ['libs/cache/package.json', /^ {2}"version": "(.*)"/gm],
   ['infra/helm/Chart.yaml', /^(?:version|appVersion): (.*)/gm],
-  ['libs/server/rest/src/openapi/cluster-api.ts', /^ {2}version: '(.*)'/gm],
+  ['libs/server/rest/src/cluster/cluster-schemas.ts', /software version\.', '(.*)'/g],
   ['README.md', /hypercache-([\d.]+)\.tgz/g],
   ['libs/cache/README.md', /hypercache-cache-([\d.]+)\.tgz/g],
   ['docs/guides/cache-library.md', /hypercache-cache-([\d.]+)\.tgz/g],

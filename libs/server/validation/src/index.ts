@@ -22,20 +22,5 @@ function load<Name extends keyof Package>(name: Name, file: string): Package[Nam
 }
 
 export const Validator = load('Validator', 'validation/Validator');
-export const getMetadataStorage = load('getMetadataStorage', 'metadata/MetadataStorage');
-
-export const ArrayMaxSize = load('ArrayMaxSize', 'decorator/array/ArrayMaxSize');
-export const ArrayMinSize = load('ArrayMinSize', 'decorator/array/ArrayMinSize');
-export const IsArray = load('IsArray', 'decorator/typechecker/IsArray');
-export const IsBoolean = load('IsBoolean', 'decorator/typechecker/IsBoolean');
-export const IsIn = load('IsIn', 'decorator/common/IsIn');
-export const IsInt = load('IsInt', 'decorator/typechecker/IsInt');
-export const IsNumber = load('IsNumber', 'decorator/typechecker/IsNumber');
-export const IsObject = load('IsObject', 'decorator/typechecker/IsObject');
-export const IsOptional = load('IsOptional', 'decorator/common/IsOptional');
-export const IsString = load('IsString', 'decorator/typechecker/IsString');
-export const Matches = load('Matches', 'decorator/string/Matches');
-export const Max = load('Max', 'decorator/number/Max');
-export const Min = load('Min', 'decorator/number/Min');
 export const ValidateBy = load('ValidateBy', 'decorator/common/ValidateBy');
 export const ValidateNested = load('ValidateNested', 'decorator/common/ValidateNested');

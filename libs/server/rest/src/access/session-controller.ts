@@ -6,15 +6,22 @@ import { commandLineRefusal } from './command-line-access.js';
 import { COMMAND_ROUTE, ROUTE_COMMANDS } from './route-commands.js';
 import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
+import { count, flag, list, model, nullable, type Static, text } from '../http/schema.js';
 
-interface SessionReply {
-  readonly user: string | null;
-  readonly restricted: boolean;
-  readonly stores: readonly string[];
-  readonly first_store: string;
-  readonly databases: number;
-  readonly routes: readonly string[];
-}
+export const SessionReply = model('Session', 'The caller and its rights.', {
+  user: nullable(text('Null for a token, and without a login.', 'app')),
+  restricted: flag('Whether ACL rules limit the caller.', true),
+  stores: list(text('A name.'), 'The stores whose entries the caller may use.', ['default']),
+  first_store: text(
+    'The store in which its connections start: `default`, unless it is confined to another.',
+    'default',
+  ),
+  databases: count('The number of databases in every store.', 16),
+  routes: list(
+    text('A method and a path.', 'GET stores/{store}/scan'),
+    'The routes that the caller may use, at least with some keys and stores.',
+  ),
+});
 
 /** Reports the caller's own rights, so that a client can leave out what would be refused. It grants nothing. */
 @Controller(`${API_PREFIX}/session`)
@@ -22,7 +29,7 @@ export class SessionController {
   constructor(@Inject(REST_OPTIONS) private readonly options: RestOptions) {}
 
   @Get()
-  read(@Req() request: RestRequest): SessionReply {
+  read(@Req() request: RestRequest): Static<typeof SessionReply> {
     const caller = callerOf(request);
     const firstStore = caller.ownStore() ?? DEFAULT_STORE_NAME;
     const routes = [...ROUTE_COMMANDS].filter(([route, command]) =>

@@ -2,39 +2,29 @@ import { Controller, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { authorize, mayRun } from '../access/authorize.js';
 import type { Words } from '../access/route-commands.js';
-import { BatchBody, GetEntry, KeyEntry, SetEntry, type TextEncoding } from './batch-entries.js';
 import { bytesOf, textOfBytes } from './batch-text.js';
 import { type CommandTarget, CommandRunner } from '../commands/command-runner.js';
 import { consistencyOf } from '../commands/consistency.js';
 import { entryOf, writtenOf } from '../keys/entry.js';
-import { DatabaseQuery } from '../keys/key-queries.js';
-import { failure, invalidField, type Problem, ProblemException } from '../problems/problem.js';
+import { failure, invalidField, ProblemException } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
 import { runBounded } from '../commands/run-bounded.js';
 import { validated, validatedList } from '../http/validation.js';
-
-/** The result of one entry: the status that a separate request would have had, and its outcome or problem. */
-interface BatchResult {
-  readonly key: string;
-  readonly key_encoding: TextEncoding;
-  readonly status: number;
-  readonly value?: string;
-  readonly encoding?: TextEncoding;
-  readonly etag?: string;
-  readonly ttl_ms?: number | null;
-  readonly type?: string;
-  readonly memory_bytes?: number;
-  readonly error?: Problem;
-}
-
-export interface BatchReply {
-  /** In the order of the entries. */
-  readonly results: readonly BatchResult[];
-  /** The number of results with a status of 400 or more, not counting missing keys. */
-  readonly failed: number;
-}
+import { DatabaseQuery } from '../http/query-fields.js';
+import type { TextEncoding } from '../http/schema.js';
+import {
+  type Batch,
+  BATCH_DELETE,
+  BATCH_DESCRIBE,
+  BATCH_GET,
+  BATCH_SET,
+  type BatchReply,
+  type BatchResult,
+  type KeyEntry,
+  type SetEntry,
+} from './batch-entries.js';
 
 type Outcome = Omit<BatchResult, 'key' | 'key_encoding'>;
 type Execute<E> = (target: CommandTarget, key: Uint8Array, entry: E, index: number) => Promise<Outcome>;
@@ -56,14 +46,15 @@ export class BatchController {
   @HttpCode(200)
   get(@Param('store') store: string, @Req() request: RestRequest): Promise<BatchReply> {
     let replyBytes = 0;
-    return this.batch(store, request, GetEntry, async (target, key, entry) => {
+    return this.batch(store, request, BATCH_GET, async (target, key, entry) => {
       authorize(request, ['GET', key], store);
       if (replyBytes > REST_BOUNDS.maxBatchReplyBytes) throw replyTooLarge();
       const found = entryOf(await this.commands.run(target, ['HC.GET', key, 'TIMES']));
       if (found === undefined) return NOT_FOUND;
       replyBytes += found.value.length;
       if (replyBytes > REST_BOUNDS.maxBatchReplyBytes) throw replyTooLarge();
-      const { value, encoding } = textOfBytes(found.value, entry.encoding);
+      // Only an omitted encoding means UTF-8.
+      const { value, encoding } = textOfBytes(found.value, entry.encoding === null ? 'base64' : entry.encoding);
       return { status: 200, value, encoding, etag: found.etag, ttl_ms: found.ttlMs };
     });
   }
@@ -78,7 +69,7 @@ export class BatchController {
     return this.batch(
       store,
       request,
-      SetEntry,
+      BATCH_SET,
       async (target, key, entry, index) => {
         authorize(request, ['SET', key], store);
         const expiry = entry.ttl_ms == null ? [] : ['PX', String(entry.ttl_ms)];
@@ -92,7 +83,7 @@ export class BatchController {
   @Post('delete')
   @HttpCode(200)
   delete(@Param('store') store: string, @Req() request: RestRequest): Promise<BatchReply> {
-    return this.batch(store, request, KeyEntry, async (target, key) => {
+    return this.batch(store, request, BATCH_DELETE, async (target, key) => {
       authorize(request, ['DEL', key], store);
       const deleted = await this.commands.run(target, ['HC.DEL', key]);
       return deleted === 1 ? { status: 204 } : NOT_FOUND;
@@ -103,7 +94,7 @@ export class BatchController {
   @Post('describe')
   @HttpCode(200)
   describe(@Param('store') store: string, @Req() request: RestRequest): Promise<BatchReply> {
-    return this.batch(store, request, KeyEntry, async (target, key) => {
+    return this.batch(store, request, BATCH_DESCRIBE, async (target, key) => {
       const run = async (words: Words) => {
         if (!mayRun(request, words)) return undefined;
         authorize(request, words, store);
@@ -127,7 +118,7 @@ export class BatchController {
   private async batch<E extends KeyEntry>(
     store: string,
     request: RestRequest,
-    entryClass: new () => E,
+    kind: Batch<E>,
     execute: Execute<E>,
     prepare?: (entry: E, index: number) => void,
   ): Promise<BatchReply> {
@@ -140,8 +131,8 @@ export class BatchController {
       consistency,
       origin: contextOf(request).origin,
     };
-    const body = validated(BatchBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
-    const entries = await validatedList(entryClass, body.entries, 'entries');
+    const body = validated(kind.body, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
+    const entries = await validatedList(kind.entry, body.entries, 'entries');
     const keys = entries.map((entry, index) => keyOf(entry, index));
     if (prepare) entries.forEach(prepare);
     const results = await runBounded(entries, REST_BOUNDS.batchConcurrency, (entry, index) =>
@@ -168,8 +159,8 @@ function keyOf(entry: KeyEntry, index: number): Uint8Array {
   throw invalidField(field, `${key.length} bytes long`, `up to ${BOUNDS.maxKeyBytes} bytes`);
 }
 
-function decoded(field: string, text: string, encoding: TextEncoding = 'utf8'): Uint8Array {
-  const bytes = bytesOf(text, encoding);
+function decoded(field: string, text: string, encoding: TextEncoding | null | undefined): Uint8Array {
+  const bytes = bytesOf(text, encoding ?? 'utf8');
   if (bytes !== undefined) return bytes;
   throw invalidField(field, text, encoding === 'base64' ? 'base64' : 'text without half surrogate pairs');
 }

@@ -1,6 +1,6 @@
 /** Losslessly encodes bytes in the JSON of batches: as text if they are UTF-8, and otherwise as base64. */
 import { isUtf8 } from 'node:buffer';
-import type { TextEncoding } from './batch-entries.js';
+import type { TextEncoding } from '../http/schema.js';
 import { decodeBase64 } from '../http/percent-decoding.js';
 
 /** Returns undefined if the text does not match the encoding: invalid base64, or a lone surrogate. */
@@ -9,7 +9,7 @@ export function bytesOf(text: string, encoding: TextEncoding = 'utf8'): Uint8Arr
   return text.isWellFormed() ? Buffer.from(text, 'utf8') : undefined;
 }
 
-export interface EncodedText {
+interface EncodedText {
   readonly value: string;
   readonly encoding: TextEncoding;
 }

@@ -1,24 +1,14 @@
 import { Controller, Get, Inject, Req } from '@nestjs/common';
-import {
-  clusterReply,
-  leaderReply,
-  type ClusterReply,
-  type LeaderReply,
-  type PartitionReply,
-  partitionReplies,
-} from './cluster-replies.js';
 import { callerOf } from '../access/authorize.js';
 import type { RestRequest } from '../http/request-context.js';
 import { failure } from '../problems/problem.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
-import { ringReply, type RingReply } from './ring-reply.js';
+import { ringReply } from './ring-reply.js';
+import type { Static } from '../http/schema.js';
+import { clusterReply, leaderReply, partitionReplies } from './cluster-replies.js';
+import type { ClusterReply, LeaderReply, PartitionsReply, RingReply } from './cluster-schemas.js';
 
 const NO_TABLE = 'this gateway has no partition table yet';
-
-interface PartitionsReply {
-  readonly table_version: number;
-  readonly partitions: readonly PartitionReply[];
-}
 
 /** The cluster as this gateway sees it. */
 @Controller(`${API_PREFIX}/cluster`)
@@ -46,7 +36,7 @@ export class ClusterController {
   }
 
   @Get('partitions')
-  partitions(): PartitionsReply {
+  partitions(): Static<typeof PartitionsReply> {
     const { routing } = this.options.gateway;
     if (routing === undefined) throw failure('CLUSTER_DOWN', NO_TABLE);
     return { table_version: routing.tableVersion, partitions: partitionReplies(routing) };

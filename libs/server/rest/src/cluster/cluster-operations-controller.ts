@@ -1,27 +1,14 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Post, Query } from '@nestjs/common';
 import { CLUSTER_LIMITS } from '#libs/control/cluster';
 import type { RepairAsked } from '#libs/durability/replication';
-import {
-  eventsReply,
-  moveReply,
-  nodeReply,
-  partitionReplies,
-  type EventsReply,
-  type MoveReply,
-  type NodeReply,
-  type PartitionReply,
-} from './cluster-replies.js';
 import { CommandRunner } from '../commands/command-runner.js';
-import { EventsQuery, FailoverQuery, ForgetQuery, RepairQuery } from '../keys/key-queries.js';
+import { EventsQuery, FailoverQuery, ForgetQuery, RepairQuery } from './cluster-queries.js';
 import { failure } from '../problems/problem.js';
-import { repairReply, type RepairsReply } from './repair-replies.js';
+import { repairReply } from './repair-replies.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { validated } from '../http/validation.js';
-
-interface MovesReply {
-  readonly moves: readonly MoveReply[];
-  readonly done_percent?: number;
-}
+import { eventsReply, moveReply, nodeReply, partitionReplies } from './cluster-replies.js';
+import type { EventsReply, MovesReply, NodeReply, PartitionReply, RepairsReply } from './cluster-schemas.js';
 
 const PARTITION = /^[0-9]{1,5}$/;
 

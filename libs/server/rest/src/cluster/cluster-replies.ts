@@ -12,125 +12,18 @@ import {
   isGoneUnnoticed,
   type ClusterNodeView,
   type ClusterView,
-  type CoordinatorsState,
   type MoveView,
   type NodeReport,
 } from '#libs/commands';
-import { healthReply, type HealthReply } from './health-reply.js';
-
-export interface NodeReply {
-  readonly id: string;
-  readonly role: string;
-  readonly state: string;
-  /** Only for flapping nodes: how many more milliseconds they stay `down`, even if they are running. */
-  readonly held_back_ms?: number;
-  /** Only for a draining node that no partition needs any longer. */
-  readonly drained?: true;
-  /** The node that answers this request. */
-  readonly self: boolean;
-  /** A port is null if the node does not listen on it, or if it is unknown. */
-  readonly address: {
-    readonly host: string;
-    readonly resp_port: number | null;
-    readonly http_port: number | null;
-    readonly admin_port: number | null;
-  };
-  /** The number of partitions of which the node is the primary. */
-  readonly partitions: number;
-  /** The number of partitions that the node owns, as primary or replica. */
-  readonly copies?: number;
-  readonly zone?: string;
-  readonly weight?: number;
-  readonly version?: string;
-  /**
-   * The memory of the node's stores, or 0 if it holds no data. Present once this gateway has received its heartbeat.
-   */
-  readonly capacity_bytes?: number;
-  /** The optional capabilities of the node's process, such as zstd. */
-  readonly capabilities?: readonly string[];
-}
-
-/** The leading coordinator. Without a leader, it holds nulls and the last leader's term. */
-export interface LeaderReply {
-  readonly id: string | null;
-  readonly host: string | null;
-  readonly raft_id: number | null;
-  readonly term: number;
-  /** Null while there is a leader. */
-  readonly leaderless_since: string | null;
-}
-
-export interface ClusterReply {
-  readonly id: string;
-  readonly mode: string;
-  /** `ok` if every partition of the store `default` is served. */
-  readonly state: string;
-  /** Names of the stores that are refused in some partition. */
-  readonly refused_stores: readonly string[];
-  /** True if an operator has stopped rebalancing with `DELETE /api/v1/cluster/rebalance`. */
-  readonly rebalance_stopped: boolean;
-  readonly coordinators: CoordinatorsState;
-  readonly health: HealthReply;
-  readonly leader: LeaderReply;
-  readonly table_version: number;
-  readonly epoch: number;
-  readonly partitions: {
-    readonly total: number;
-    readonly served: number;
-    readonly unserved: number;
-    readonly moving: number;
-    /** Partitions with fewer reachable owners than the stores require. */
-    readonly under_replicated: number;
-    /** Partitions whose owners have changed, and that are not yet served with the new ones. */
-    readonly changing_owners: number;
-  };
-  readonly copies: {
-    readonly wanted: number;
-    readonly possible: number;
-    /** Why the wanted number of replicas is not possible. */
-    readonly shortage: string | null;
-  };
-  readonly nodes: readonly NodeReply[];
-  /** Node ids that are configured as members and have never joined. */
-  readonly absent: readonly string[];
-}
-
-export interface PartitionReply {
-  readonly partition: number;
-  readonly epoch: number;
-  /** The node that operations are sent to, or null if none is reachable. */
-  readonly primary: string | null;
-  /** The owners in position order. A store with n replicas uses the first n. */
-  readonly owners: readonly string[];
-  /** The owners before the last change, until the partition is served with the current ones. */
-  readonly outgoing: readonly string[];
-  readonly moving_to: string | null;
-  /** The owner that the move's target replaces. Null if the target is appended or no move is in progress. */
-  readonly replaces: string | null;
-}
-
-export interface MoveReply {
-  readonly partition: number;
-  readonly from: string;
-  readonly to: string;
-  readonly replaces: string | null;
-  readonly bytes: number;
-  /** When this gateway first saw the move. */
-  readonly since: string;
-  readonly state: string;
-}
-
-export interface EventsReply {
-  /** The index of the oldest retained event, or 0 if there is none. */
-  readonly first_index: number;
-  readonly last_index: number;
-  readonly events: readonly {
-    readonly index: number;
-    readonly time: string;
-    readonly name: string;
-    readonly fields: Readonly<Record<string, string>>;
-  }[];
-}
+import { healthReply } from './health-reply.js';
+import type {
+  ClusterReply,
+  EventsReply,
+  LeaderReply,
+  MoveReply,
+  NodeReply,
+  PartitionReply,
+} from './cluster-schemas.js';
 
 /** Returns undefined if the table has no such node. */
 export function nodeReply(view: ClusterView, routing: RoutingTable, nodeId: string): NodeReply | undefined {

@@ -7,20 +7,7 @@ import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import type { SettingFault, SettingView } from '#libs/foundation/ports';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
-
-interface SettingReply {
-  readonly path: string;
-  readonly value: string;
-  readonly default: string;
-  /** May be changed while services run. */
-  readonly runtime: boolean;
-  /** Where the value was set. */
-  readonly origin: string;
-}
-
-export interface SettingsReply {
-  readonly settings: readonly SettingReply[];
-}
+import type { SettingReply, SettingsReply } from './cluster-schemas.js';
 
 /** Lists the settings of this gateway, and changes settings on all nodes. */
 @Controller(`${API_PREFIX}/config`)

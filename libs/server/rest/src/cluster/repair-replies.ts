@@ -2,25 +2,7 @@
 import type { TableStore } from '#libs/control/cluster';
 import type { RepairView } from '#libs/commands';
 import { noFigures } from '#libs/durability/replication';
-
-export interface RepairsReply {
-  readonly nodes: readonly RepairReply[];
-}
-
-interface RepairReply {
-  readonly node: string;
-  readonly state: 'comparing' | 'idle' | 'silent';
-  /** Null for all stores. */
-  readonly store: string | null;
-  readonly passes: number;
-  readonly shards: number;
-  readonly shards_done: number;
-  readonly shards_skipped: number;
-  readonly compared: number;
-  readonly different: number;
-  readonly healed: number;
-  readonly unhealed: number;
-}
+import type { RepairReply } from './cluster-schemas.js';
 
 /** A node that does not reply is shown with zeros. */
 export function repairReply({ nodeId, report }: RepairView, stores: readonly TableStore[]): RepairReply {

@@ -1,32 +1,6 @@
 /** The REST form of the report on how evenly partitions are distributed. */
 import type { RingReport } from '#libs/control/ring';
-
-export interface RingReply {
-  readonly table_version: number;
-  readonly partitions: number;
-  readonly copies: number;
-  readonly unowned: number;
-  readonly load_factor: number;
-  readonly standard_deviation: number;
-  readonly max_deviation: number;
-  readonly primary_load_factor: number;
-  readonly max_primary_deviation: number;
-  readonly moves: { readonly active: number; readonly pending: number; readonly done_percent?: number };
-  readonly nodes: readonly RingNodeReply[];
-}
-
-interface RingNodeReply {
-  readonly id: string;
-  readonly zone: string;
-  readonly weight: number;
-  readonly state: string;
-  readonly partitions: number;
-  readonly primaries: number;
-  readonly share: number;
-  readonly deviation: number;
-  readonly primary_deviation: number;
-  readonly moves_pending: number;
-}
+import type { RingReply } from './cluster-schemas.js';
 
 export function ringReply(report: RingReport, donePercent: number | undefined): RingReply {
   const { tableVersion, partitions, copies, unowned, movesActive, movesPending } = report;

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { assert, latin1Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import type { Words } from '../access/route-commands.js';
-import type { TextEncoding } from '../batch/batch-entries.js';
+import type { TextEncoding } from '../http/schema.js';
 import { textOfBytes } from '../batch/batch-text.js';
 
 export const MAX_PAGE_ELEMENTS = 1000;

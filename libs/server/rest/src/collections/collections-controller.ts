@@ -1,6 +1,5 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { authorize, isAllowed } from '../access/authorize.js';
-import type { TextEncoding } from '../batch/batch-entries.js';
 import { CollectionEditBody, editResult } from './collection-edits.js';
 import {
   DEFAULT_PAGE_ELEMENTS,
@@ -8,7 +7,6 @@ import {
   encodingOf,
   fieldTtlsCommand,
   itemsOf,
-  type Page,
   PAGE_READERS,
   REVERSIBLE_TYPES,
   withFieldTtls,
@@ -24,6 +22,8 @@ import { BodyReader } from '../http/request-body.js';
 import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
 import { validated } from '../http/validation.js';
+import type { Static } from '../http/schema.js';
+import type { CollectionPageReply, EditReply } from './collection-schemas.js';
 
 /** Reads a hash, list, set, sorted set or stream as JSON, one page at a time, and edits its elements. */
 @Controller(`${API_PREFIX}/stores/:store/collections/:key`)
@@ -34,10 +34,7 @@ export class CollectionsController {
   ) {}
 
   @Get()
-  async read(
-    @Param('store') store: string,
-    @Req() request: RestRequest,
-  ): Promise<Page & { readonly type: string; readonly encoding: TextEncoding }> {
+  async read(@Param('store') store: string, @Req() request: RestRequest): Promise<Static<typeof CollectionPageReply>> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, CollectionQuery);
     const type = String(await this.commands.run(target, ['TYPE', key]));
     if (type === 'none') throw noSuchKey();
@@ -65,10 +62,7 @@ export class CollectionsController {
 
   @Post()
   @HttpCode(200)
-  async edit(
-    @Param('store') store: string,
-    @Req() request: RestRequest,
-  ): Promise<{ readonly result: string | number | null }> {
+  async edit(@Param('store') store: string, @Req() request: RestRequest): Promise<Static<typeof EditReply>> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, CollectionEditQuery);
     const body = validated(CollectionEditBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
     const given = decodedArguments(body);

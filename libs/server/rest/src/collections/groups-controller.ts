@@ -3,7 +3,6 @@ import { Controller, Get, Inject, Param, Req } from '@nestjs/common';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { authorize, mayRun } from '../access/authorize.js';
-import type { TextEncoding } from '../batch/batch-entries.js';
 import { textOfBytes } from '../batch/batch-text.js';
 import { itemsOf } from './collection-pages.js';
 import { CommandRunner } from '../commands/command-runner.js';
@@ -13,26 +12,38 @@ import { KeyQuery } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
 import { replyMap } from '../commands/reply-map.js';
+import { count, encoding, integer, list, model, nullable, object, type Static, text } from '../http/schema.js';
 
-export const MAX_LISTED_GROUPS = 100;
-export const MAX_LISTED_CONSUMERS = 100;
+const MAX_LISTED_GROUPS = 100;
+const MAX_LISTED_CONSUMERS = 100;
 
-interface Named {
-  readonly name: string;
-  readonly name_encoding: TextEncoding;
-  readonly pending: number;
-}
+const namedFields = (example: string) => ({
+  name: text('Its name.', example),
+  name_encoding: encoding('How the name is written.'),
+  pending: count('Entries that were delivered and are not acknowledged.', 2),
+});
+const ConsumerReply = object('A consumer.', {
+  ...namedFields('worker-1'),
+  idle_ms: count('Milliseconds since its last read or claim.', 840),
+});
+type ConsumerReply = Static<typeof ConsumerReply>;
 
-interface ConsumerReply extends Named {
-  readonly idle_ms: number;
-}
-
-interface GroupReply extends Named {
-  readonly lag: number | null;
-  readonly last_delivered_id: string;
-  readonly consumer_count: number;
-  readonly consumers: readonly ConsumerReply[] | null;
-}
+const GroupReply = object('A consumer group.', {
+  ...namedFields('mail'),
+  lag: nullable(integer('Entries that were not delivered yet; null if that is unknown.', 5)),
+  last_delivered_id: text('The id of the last entry that was delivered.', '7-0'),
+  consumer_count: count('All consumers.', 1),
+  consumers: nullable(
+    list(
+      ConsumerReply,
+      `The ${MAX_LISTED_CONSUMERS} with the most pending entries; null without the right to XINFO CONSUMERS.`,
+    ),
+  ),
+});
+export const GroupsReply = model('StreamGroups', 'The consumer groups of a stream.', {
+  group_count: count('All groups.', 1),
+  groups: list(GroupReply, `The ${MAX_LISTED_GROUPS} with the most pending entries.`),
+});
 
 type Fields = ReadonlyMap<string, RespValue>;
 
@@ -42,10 +53,7 @@ export class GroupsController {
   constructor(@Inject(CommandRunner) private readonly commands: CommandRunner) {}
 
   @Get()
-  async list(
-    @Param('store') store: string,
-    @Req() request: RestRequest,
-  ): Promise<{ readonly group_count: number; readonly groups: readonly GroupReply[] }> {
+  async list(@Param('store') store: string, @Req() request: RestRequest): Promise<Static<typeof GroupsReply>> {
     const { target, key } = keyRequestOf(this.commands, store, request, KeyQuery);
     const consumersOf = async (group: Fields): Promise<readonly ConsumerReply[] | null> => {
       const words = ['XINFO', 'CONSUMERS', key, group.get('name') as Uint8Array];
@@ -75,7 +83,7 @@ function mostPending(all: readonly Fields[], count: number): readonly Fields[] {
   return all.toSorted((a, b) => Number(b.get('pending')) - Number(a.get('pending'))).slice(0, count);
 }
 
-function named(fields: Fields): Named {
+function named(fields: Fields): Omit<ConsumerReply, 'idle_ms'> {
   const { value, encoding } = textOfBytes(fields.get('name') as Uint8Array);
   return { name: value, name_encoding: encoding, pending: Number(fields.get('pending')) };
 }

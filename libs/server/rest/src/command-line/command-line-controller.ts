@@ -17,39 +17,54 @@ import { ReplyWriter } from '#libs/protocol/resp';
 import { authorize, callerOf, mayRun } from '../access/authorize.js';
 import { commandLineRefusal } from '../access/command-line-access.js';
 import { ALL_RIGHTS } from '../access/credentials.js';
-import type { TextEncoding } from '../batch/batch-entries.js';
 import { textOfBytes } from '../batch/batch-text.js';
-import { ArgumentsBody, decodedArguments } from '../commands/arguments-body.js';
+import { argumentList, decodedArguments } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { consistencyOf } from '../commands/consistency.js';
 import { connectionNeed, innermost, isDangerous } from './command-rules.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { validated } from '../http/validation.js';
-import { DatabaseQuery } from '../keys/key-queries.js';
 import { failure } from '../problems/problem.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
-import { OptionalBoolean } from '../http/optional-fields.js';
+import { DatabaseQuery } from '../http/query-fields.js';
+import {
+  count,
+  encoding,
+  flag,
+  list,
+  model,
+  object,
+  optional,
+  requestModel,
+  type Static,
+  text,
+} from '../http/schema.js';
 
-export class CommandBody extends ArgumentsBody {
-  @OptionalBoolean()
-  confirmed?: boolean | null;
-}
+export const CommandBody = requestModel('Command', 'A command to run.', {
+  confirmed: optional(flag('Allows a dangerous command.')),
+  arguments: argumentList('A word.', 'The name and the arguments.'),
+  encoding: optional(encoding('The encoding of all words.')),
+});
 
-interface CommandDescription {
-  readonly name: string;
-  readonly syntax: string;
-  readonly summary: string;
-  readonly dangerous: boolean;
-  readonly needs_connection: boolean;
-  readonly allowed: boolean;
-}
+const CommandDescription = object('A command or subcommand.', {
+  name: text('In upper case.', 'GET'),
+  syntax: text('The name and the arguments.', 'GET key'),
+  summary: text('What it does.', 'Returns the string value of a key.'),
+  dangerous: flag('Whether it needs `confirmed`.'),
+  needs_connection: flag('Whether it is refused with any arguments, because it needs a Redis client.'),
+  allowed: flag('Whether the caller may run it, at least with some keys and stores.', true),
+});
+export const CommandsReply = model('Commands', 'The command table.', {
+  commands: list(CommandDescription, 'By name.'),
+});
 
-interface CommandReply {
-  readonly resp: string;
-  readonly encoding: TextEncoding;
-  readonly length: number;
-}
+export const CommandReply = model('CommandReply', 'The reply of a command, which may be an error.', {
+  resp: text(`The reply in RESP3, cut after ${REST_BOUNDS.maxCommandReplyBytes} bytes.`, '$3\r\nAda\r\n'),
+  encoding: encoding('The encoding of `resp`: base64 if it is not UTF-8.'),
+  length: count('The bytes of the whole reply.', 9),
+});
+type CommandReply = Static<typeof CommandReply>;
 
 @Controller(API_PREFIX)
 export class CommandLineController {
@@ -60,8 +75,8 @@ export class CommandLineController {
   ) {}
 
   @Get('commands')
-  list(@Req() request: RestRequest): { readonly commands: readonly CommandDescription[] } {
-    const describe = (row: CommandRow): CommandDescription => ({
+  list(@Req() request: RestRequest): Static<typeof CommandsReply> {
+    const describe = (row: CommandRow): Static<typeof CommandDescription> => ({
       name: spokenName(row),
       syntax: commandSyntax(row),
       summary: row.summary,

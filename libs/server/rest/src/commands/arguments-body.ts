@@ -1,23 +1,19 @@
 /** The fields of a body that carries the arguments of a command. */
-import { ArrayMaxSize, ArrayMinSize, IsArray, IsString } from '#libs/server/validation';
-import { TEXT_ENCODINGS, type TextEncoding } from '../batch/batch-entries.js';
 import { bytesOf } from '../batch/batch-text.js';
 import { invalidField } from '../problems/problem.js';
-import { OptionalChoice } from '../http/optional-fields.js';
+import { having, list, type Schema, text, type TextEncoding } from '../http/schema.js';
+import { allowing } from '../http/validation.js';
 
-export const MAX_ARGUMENTS = 1000;
+const MAX_ARGUMENTS = 1000;
 
-const ARGUMENTS = { message: `a list of 1 to ${MAX_ARGUMENTS} texts` };
+interface ArgumentsBody {
+  readonly arguments: readonly string[];
+  readonly encoding?: TextEncoding | null;
+}
 
-export class ArgumentsBody {
-  @IsArray(ARGUMENTS)
-  @ArrayMinSize(1, ARGUMENTS)
-  @ArrayMaxSize(MAX_ARGUMENTS, ARGUMENTS)
-  @IsString({ ...ARGUMENTS, each: true })
-  arguments!: string[];
-
-  @OptionalChoice(TEXT_ENCODINGS)
-  encoding?: TextEncoding | null;
+export function argumentList(item: string, description: string): Schema<readonly string[]> {
+  const words = having(list(text(item), description), { minItems: 1, maxItems: MAX_ARGUMENTS });
+  return allowing(`a list of 1 to ${MAX_ARGUMENTS} texts`, words);
 }
 
 /** Throws a 400 if an argument does not match the encoding. */

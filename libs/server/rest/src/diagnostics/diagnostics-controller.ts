@@ -4,42 +4,21 @@ import { StoreSummary, summariesOf } from '#libs/commands';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { callerOf } from '../access/authorize.js';
-import type { TextEncoding } from '../batch/batch-entries.js';
 import { encoder, encodingOf } from '../collections/collection-pages.js';
 import { CommandRunner } from '../commands/command-runner.js';
-import { CountQuery } from '../keys/key-queries.js';
 import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
-import { statisticsReply, type StoreStatisticsReply } from '../stores/store-replies.js';
+import { statisticsReply, type StoreStatisticsReply } from '../stores/store-statistics.js';
 import { validated } from '../http/validation.js';
+import { query, queryCount } from '../http/query-fields.js';
+import type { Static } from '../http/schema.js';
+import type { CommandLatencyReply, LatenciesReply, SlowLogReply, SlowRequestReply } from './diagnostics-schemas.js';
 
-export const DEFAULT_SLOW_LOG_ENTRIES = 10;
+const DEFAULT_SLOW_LOG_ENTRIES = 10;
 
-interface SlowRequestReply {
-  readonly id: number;
-  readonly time: string;
-  readonly duration_us: number;
-  readonly arguments: readonly string[];
-  readonly encoding: TextEncoding;
-  readonly client_address: string;
-  readonly client_name: string | null;
-  readonly gateway: string | null;
-  readonly node: string | null;
-  readonly store: string | null;
-  readonly trace_id: string | null;
-  readonly error: string | null;
-}
-
-interface SlowLogReply {
-  readonly entries: readonly SlowRequestReply[];
-  readonly trace_url: string | null;
-}
-
-interface CommandLatencyReply {
-  readonly command: string;
-  readonly calls: number;
-  readonly buckets: readonly { readonly le_us: number; readonly count: number }[];
-}
+export const SlowLogQuery = query({
+  count: queryCount('The maximum number of entries.', 1_000, { default: DEFAULT_SLOW_LOG_ENTRIES }),
+});
 
 @Controller(`${API_PREFIX}/cluster`)
 export class DiagnosticsController {
@@ -50,13 +29,13 @@ export class DiagnosticsController {
 
   @Get('slowlog')
   async slowLog(@Req() request: RestRequest): Promise<SlowLogReply> {
-    const { count = String(DEFAULT_SLOW_LOG_ENTRIES) } = validated(CountQuery, request.query);
+    const { count = String(DEFAULT_SLOW_LOG_ENTRIES) } = validated(SlowLogQuery, request.query);
     const entries = await this.commands.observe(request, ['SLOWLOG', 'GET', count]);
     return { entries: entries.map(slowRequestReply), trace_url: this.options.traceUrl || null };
   }
 
   @Get('latency')
-  async latency(@Req() request: RestRequest): Promise<{ readonly commands: readonly CommandLatencyReply[] }> {
+  async latency(@Req() request: RestRequest): Promise<Static<typeof LatenciesReply>> {
     return { commands: (await this.commands.observe(request, ['LATENCY', 'HISTOGRAM'])).map(commandLatencyReply) };
   }
 

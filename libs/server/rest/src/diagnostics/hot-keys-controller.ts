@@ -2,25 +2,16 @@ import { Controller, Get, Inject, Query, Req } from '@nestjs/common';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { callerOf } from '../access/authorize.js';
-import type { TextEncoding } from '../batch/batch-entries.js';
 import { textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner } from '../commands/command-runner.js';
-import { HotKeysQuery } from '../keys/key-queries.js';
+import { HotKeysQuery } from '../cluster/cluster-queries.js';
 import { failure } from '../problems/problem.js';
 import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX } from '../rest-options.js';
 import { validated } from '../http/validation.js';
 import { replyMap } from '../commands/reply-map.js';
-
-interface HotKeyReply {
-  readonly key: string;
-  readonly key_encoding: TextEncoding;
-  readonly store: string;
-  readonly database: number;
-  readonly node: string | null;
-  readonly requests: number;
-  readonly requests_per_second: number;
-}
+import type { Static } from '../http/schema.js';
+import type { HotKeyReply, HotKeysReply } from './diagnostics-schemas.js';
 
 /** The most requested keys of the cluster, as HOTKEYS reports them. */
 @Controller(`${API_PREFIX}/cluster/hotkeys`)
@@ -31,7 +22,7 @@ export class HotKeysController {
   async list(
     @Req() request: RestRequest,
     @Query() query: Record<string, unknown>,
-  ): Promise<{ readonly keys: readonly HotKeyReply[] }> {
+  ): Promise<Static<typeof HotKeysReply>> {
     const { count, store } = validated(HotKeysQuery, query);
     const caller = callerOf(request);
     if (store !== undefined && !caller.allowsStore(store))

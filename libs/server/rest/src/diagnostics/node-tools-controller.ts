@@ -1,17 +1,11 @@
 /** The routes behind `hypercache inspect node` and `hypercache profile`. */
 import { Controller, Get, HttpCode, Inject, Param, Post, Query, StreamableFile } from '@nestjs/common';
-import { IsIn, IsOptional } from '#libs/server/validation';
-import {
-  DEFAULT_PROFILE_SECONDS,
-  MAX_PROFILE_SECONDS,
-  PROFILE_TYPES,
-  type ProfileType,
-  type ToolRequest,
-} from './node-tools.js';
+import { DEFAULT_PROFILE_SECONDS, MAX_PROFILE_SECONDS, PROFILE_TYPES, type ToolRequest } from './node-tools.js';
 import { failure } from '../problems/problem.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
-import { validated } from '../http/validation.js';
-import { QueryFlag } from '../http/optional-fields.js';
+import { allowing, validated } from '../http/validation.js';
+import { query, queryCount, queryFlag } from '../http/query-fields.js';
+import { choice, having } from '../http/schema.js';
 
 const PROBLEM_CODES = {
   refused: 'CONFLICT',
@@ -20,20 +14,11 @@ const PROBLEM_CODES = {
   timeout: 'TIMEOUT',
 } as const;
 
-const DURATIONS = Array.from({ length: MAX_PROFILE_SECONDS }, (_, index) => String(index + 1));
-
-class ProfileQuery {
-  @IsOptional()
-  @IsIn([...PROFILE_TYPES], { message: PROFILE_TYPES.join(', ') })
-  type?: ProfileType;
-
-  @IsOptional()
-  @IsIn(DURATIONS, { message: `an integer from 1 to ${MAX_PROFILE_SECONDS}` })
-  seconds?: string;
-
-  @QueryFlag()
-  force?: string;
-}
+export const ProfileQuery = query({
+  type: allowing(PROFILE_TYPES.join(', '), having(choice(PROFILE_TYPES, 'What to sample.'), { default: 'cpu' })),
+  seconds: queryCount('The duration.', MAX_PROFILE_SECONDS, { default: DEFAULT_PROFILE_SECONDS }),
+  force: queryFlag('Profile a storage node even if the pause could outlast its leases.'),
+});
 
 @Controller(`${API_PREFIX}/cluster/nodes`)
 export class NodeToolsController {
@@ -46,8 +31,8 @@ export class NodeToolsController {
 
   @Post(':node/profile')
   @HttpCode(200)
-  profile(@Param('node') nodeId: string, @Query() query: Record<string, unknown>): Promise<StreamableFile> {
-    const { type = 'cpu', seconds = DEFAULT_PROFILE_SECONDS, force } = validated(ProfileQuery, query);
+  profile(@Param('node') nodeId: string, @Query() given: Record<string, unknown>): Promise<StreamableFile> {
+    const { type = 'cpu', seconds = DEFAULT_PROFILE_SECONDS, force } = validated(ProfileQuery, given);
     return this.run(nodeId, { tool: type, seconds: Number(seconds), force: force === 'true' });
   }
 

@@ -1,24 +1,23 @@
 /** Routes for keys of any type: listing them, describing one, and changing its TTL. */
 import { Controller, Delete, Get, HttpCode, Inject, Param, Put, Req } from '@nestjs/common';
 import { latin1Text } from '#libs/foundation/kernel';
-import { IsInt, Max, Min } from '#libs/server/validation';
 import { authorize, callerOf, isAllowed } from '../access/authorize.js';
 import type { Words } from '../access/route-commands.js';
-import type { TextEncoding } from '../batch/batch-entries.js';
 import { textOfBytes } from '../batch/batch-text.js';
 import { DEFAULT_PAGE_ELEMENTS } from '../collections/collection-pages.js';
 import { decodedField } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
-import { type KeyDetails, keyDetails } from './key-details.js';
+import { keyDetails } from './key-details.js';
 import { KeyQuery, MetadataQuery, ScanQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
 import { noSuchKey } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
-import { validated } from '../http/validation.js';
+import { allowing, validated } from '../http/validation.js';
+import { between, integer, requestModel } from '../http/schema.js';
+import type { KeyPageReply, MetadataReply } from './key-schemas.js';
 
-const TTL = { message: `milliseconds, an integer from 1 to ${REST_BOUNDS.maxTtlMs}` };
 const MAX_TTL_BODY_BYTES = 1024;
 
 const LENGTH_COMMANDS: ReadonlyMap<string, string> = new Map([
@@ -30,26 +29,12 @@ const LENGTH_COMMANDS: ReadonlyMap<string, string> = new Map([
   ['stream', 'XLEN'],
 ]);
 
-export class TtlBody {
-  @IsInt(TTL)
-  @Min(1, TTL)
-  @Max(REST_BOUNDS.maxTtlMs, TTL)
-  ttl_ms!: number;
-}
-
-interface KeyPageReply {
-  readonly keys: readonly { readonly key: string; readonly key_encoding: TextEncoding }[];
-  readonly next_cursor: string | null;
-}
-
-interface MetadataReply extends Partial<KeyDetails> {
-  readonly type: string;
-  readonly ttl_ms: number | null;
-  /** The bytes of a string, the elements of a collection, or the bytes in memory of a module type. */
-  readonly length: number;
-  /** The first bytes of a string, in base64. */
-  readonly preview?: string;
-}
+export const TtlBody = requestModel('Ttl', 'A time to live.', {
+  ttl_ms: allowing(
+    `milliseconds, an integer from 1 to ${REST_BOUNDS.maxTtlMs}`,
+    between(1, REST_BOUNDS.maxTtlMs, integer('Milliseconds from now.')),
+  ),
+});
 
 @Controller(`${API_PREFIX}/stores/:store`)
 export class KeyBrowsingController {

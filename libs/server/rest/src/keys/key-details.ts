@@ -3,19 +3,22 @@ import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import type { Words } from '../access/route-commands.js';
 import { EDIT_COMMANDS } from '../collections/collection-edits.js';
-import { type SeriesDetails, seriesDetails } from './series-details.js';
+import { SeriesDetails, seriesDetails } from './series-details.js';
+import {
+  allOptional,
+  choice,
+  count,
+  decimal,
+  dictionary,
+  integer,
+  list,
+  nullable,
+  object,
+  type Static,
+} from '../http/schema.js';
 
 /** The commands behind the routes that change one key. */
-export const WRITE_COMMANDS = [
-  'SET',
-  'DEL',
-  'PEXPIRE',
-  'PERSIST',
-  'JSON.SET',
-  'JSON.MERGE',
-  'JSON.DEL',
-  ...EDIT_COMMANDS,
-];
+const WRITE_COMMANDS = ['SET', 'DEL', 'PEXPIRE', 'PERSIST', 'JSON.SET', 'JSON.MERGE', 'JSON.DEL', ...EDIT_COMMANDS];
 
 const SKETCH_INFO_COMMANDS = new Map([
   ['MBbloomCF', 'CF.INFO'],
@@ -24,20 +27,28 @@ const SKETCH_INFO_COMMANDS = new Map([
   ['TDIS-TYPE', 'TDIGEST.INFO'],
 ]);
 
-interface BloomSettings {
-  readonly capacity: number;
-  readonly items: number;
-  readonly filters: number;
-  readonly expansion: number | null;
-  readonly error_rate: number | null;
-}
+const BloomSettings = object('The settings of a Bloom filter, if the caller may run BF.INFO.', {
+  capacity: count('The items that its sub-filters can hold.'),
+  items: count('The items that were added.'),
+  filters: count('Its sub-filters.'),
+  expansion: nullable(integer('The growth from one sub-filter to the next; null if it does not grow.')),
+  error_rate: nullable(decimal('The rate of false positives; null without the right to BF.DEBUG.')),
+});
+type BloomSettings = Static<typeof BloomSettings>;
 
-export interface KeyDetails {
-  readonly allowed_writes: readonly string[];
-  readonly series?: SeriesDetails;
-  readonly bloom?: BloomSettings;
-  readonly sketch?: Readonly<Record<string, number>>;
-}
+export const KeyDetails = object(
+  'The details of a key.',
+  allOptional({
+    series: SeriesDetails,
+    allowed_writes: list(choice(WRITE_COMMANDS, 'A command.'), 'The changes that the caller may make to this key.'),
+    bloom: BloomSettings,
+    sketch: dictionary(
+      decimal(),
+      'The reply of CF.INFO, CMS.INFO, TOPK.INFO or TDIGEST.INFO, if the caller may run it.',
+    ),
+  }),
+);
+type KeyDetails = Static<typeof KeyDetails>;
 
 interface Commands {
   allows(words: Words): boolean;

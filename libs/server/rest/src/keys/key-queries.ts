@@ -1,214 +1,91 @@
+/** The queries of the routes for keys. */
 import { TYPE_NAMES } from '#libs/commands';
-import { EVENT_KINDS } from '#libs/control/cluster';
-import { IsIn, IsOptional, ValidateBy } from '#libs/server/validation';
-import { TEXT_ENCODINGS, type TextEncoding } from '../batch/batch-entries.js';
-import {
-  OptionalChoice,
-  OptionalMatch,
-  OptionalText,
-  QueryCount,
-  QueryDatabase,
-  QueryFlag,
-} from '../http/optional-fields.js';
+import { DEFAULT_PAGE_ELEMENTS, MAX_PAGE_ELEMENTS } from '../collections/collection-pages.js';
+import { DATABASE, matching, query, queryCount, queryDatabase, queryFlag } from '../http/query-fields.js';
+import { choice, encoding, having, integer, type Static, text } from '../http/schema.js';
+import { allowing } from '../http/validation.js';
 
 /** The encodings of a key in the path. */
-export const KEY_PATH_ENCODINGS = ['percent', 'base64url'] as const;
+const KEY_PATH_ENCODINGS = ['percent', 'base64url'] as const;
 export type KeyPathEncoding = (typeof KEY_PATH_ENCODINGS)[number];
 
-const TIME = { message: 'Unix milliseconds, ISO 8601, or a time before now such as -10m' };
-export const USER_NAME = { message: 'the name of a user' };
-export const ADDRESS = { message: 'the address of a client, as ip or ip:port' };
-export const CLIENT_NAME = { message: 'the name of a client' };
-const EVENT_TYPES = new RegExp(`^(?:${EVENT_KINDS.join('|')})(?:,(?:${EVENT_KINDS.join('|')})){0,9}$`);
-const TTL_MS = { message: 'milliseconds, an integer from 1' };
-const WHOLE_NUMBER = /^[0-9]{1,13}$/;
+export const TIME = 'Unix milliseconds, ISO 8601, or a time before now such as -10m';
+export const PATTERN = 'a pattern such as user:*';
+const MAX_PREVIEW_BYTES = 65_536;
+const CURSOR = 'the next_cursor of the previous page';
+const TYPES = [...TYPE_NAMES.values()];
 
-/** Query of a request for one key. Values are the texts from the URL. */
-export class KeyQuery {
-  @OptionalChoice(KEY_PATH_ENCODINGS)
-  encoding?: KeyPathEncoding;
+const ttl = (unit: string, description: string, example: number) =>
+  matching(/^[0-9]{1,13}$/, `${unit}, an integer from 1`, having(integer(description, example), { minimum: 1 }));
+const ALSO_TTL = ttl('milliseconds', 'Also set the TTL of the key, atomically.', 60_000);
 
-  @QueryDatabase()
-  database?: string;
-}
+export const KEY_QUERY_FIELDS = {
+  encoding: having(choice(KEY_PATH_ENCODINGS, 'How the key is written in the path.'), { default: 'percent' }),
+  database: DATABASE,
+};
+export const KeyQuery = query(KEY_QUERY_FIELDS);
+export type KeyQuery = Static<typeof KeyQuery>;
 
-/** Query of a GET. */
-export class GetQuery extends KeyQuery {
-  @OptionalText(TIME)
-  at?: string;
-}
+export const GetQuery = query({
+  at: allowing(TIME, text('Read the value as of this time, as raw bytes only. Needs a store with history.', '-10m')),
+  ...KEY_QUERY_FIELDS,
+});
 
-/** Query of a JSON document. */
-export class DocumentQuery extends KeyQuery {
-  @OptionalText({ message: 'a JSON path such as $.name' })
-  path?: string;
-}
+export const PutQuery = query({
+  ttl: ttl('seconds', 'Time to live in seconds.', 60),
+  ttl_ms: ttl('milliseconds', 'Time to live in milliseconds.', 60_000),
+  keep_ttl: queryFlag('Keep the current time to live.', true),
+  ...KEY_QUERY_FIELDS,
+});
+export type PutQuery = Static<typeof PutQuery>;
 
-/** Query of a PUT of a JSON document. */
-export class DocumentPutQuery extends DocumentQuery {
-  @OptionalMatch(WHOLE_NUMBER, TTL_MS)
-  ttl_ms?: string;
-}
+const path = allowing(
+  'a JSON path such as $.name',
+  text('A JSONPath or a legacy path. The default is the whole document.', '$.visits'),
+);
+export const DocumentQuery = query({ path, ...KEY_QUERY_FIELDS });
+export const DocumentPutQuery = query({ ttl_ms: ALSO_TTL, ...KEY_QUERY_FIELDS, path });
 
-/** Query of an edit of a collection. */
-export class CollectionEditQuery extends KeyQuery {
-  @OptionalMatch(WHOLE_NUMBER, TTL_MS)
-  ttl_ms?: string;
-}
+export const CollectionEditQuery = query({ ttl_ms: ALSO_TTL, ...KEY_QUERY_FIELDS });
+export const CollectionQuery = query({
+  cursor: allowing(CURSOR, text('The `next_cursor` of the previous page.', '100')),
+  element_encoding: encoding('The encoding of the elements.'),
+  reverse: queryFlag('Read a sorted set or a stream from its end.'),
+  field_ttls: queryFlag('Add the TTL of each field of a hash, if the caller may run HPTTL.'),
+  ...KEY_QUERY_FIELDS,
+  count: queryCount(
+    'The number of elements per page. For a hash or set it is a hint, and a small one is returned whole.',
+    MAX_PAGE_ELEMENTS,
+    { default: DEFAULT_PAGE_ELEMENTS },
+  ),
+});
 
-/** Query of a key's history. */
-export class HistoryQuery extends KeyQuery {
-  @QueryCount()
-  count?: string;
-}
+export const MetadataQuery = query({
+  preview: queryCount('Also return this many bytes from the start of a string.', MAX_PREVIEW_BYTES, { example: 1024 }),
+  details: queryFlag('Also return `allowed_writes`, `bloom` and `sketch`.'),
+  ...KEY_QUERY_FIELDS,
+});
 
-/** Query of a collection's page. */
-export class CollectionQuery extends HistoryQuery {
-  @OptionalText({ message: 'the next_cursor of the previous page' })
-  cursor?: string;
+export const ScanQuery = query({
+  cursor: matching(/^[0-9]{1,20}$/, CURSOR, text('The `next_cursor` of the previous page.', '0')),
+  match: allowing(PATTERN, text('A glob pattern.', 'user:*')),
+  match_encoding: encoding('The encoding of `match`.'),
+  type: allowing(TYPES.join(', '), choice(TYPES, 'Only keys of this type.', 'hash')),
+  database: DATABASE,
+  count: queryCount('About how many keys to examine.', MAX_PAGE_ELEMENTS, { default: DEFAULT_PAGE_ELEMENTS }),
+});
 
-  @OptionalChoice(TEXT_ENCODINGS)
-  element_encoding?: TextEncoding;
-
-  @QueryFlag()
-  reverse?: string;
-
-  @QueryFlag()
-  field_ttls?: string;
-}
-
-export const MAX_PREVIEW_BYTES = 65_536;
-
-const isPreviewLength = (text: unknown): boolean =>
-  typeof text === 'string' && /^[1-9][0-9]*$/.test(text) && Number(text) <= MAX_PREVIEW_BYTES;
-
-/** Query of a key's metadata. */
-export class MetadataQuery extends KeyQuery {
-  @IsOptional()
-  @ValidateBy(
-    { name: 'preview', validator: { validate: isPreviewLength } },
-    { message: `an integer from 1 to ${MAX_PREVIEW_BYTES}` },
-  )
-  preview?: string;
-
-  @QueryFlag()
-  details?: string;
-}
-
-/** Query of a list whose length the client chooses. */
-export class CountQuery {
-  @QueryCount()
-  count?: string;
-}
-
-/** Query of a page of keys. */
-export class ScanQuery extends CountQuery {
-  @OptionalMatch(/^[0-9]{1,20}$/, { message: 'the next_cursor of the previous page' })
-  cursor?: string;
-
-  @OptionalText({ message: 'a pattern such as user:*' })
-  match?: string;
-
-  @OptionalChoice(TEXT_ENCODINGS)
-  match_encoding?: TextEncoding;
-
-  @IsOptional()
-  @IsIn([...TYPE_NAMES.values()], { message: [...TYPE_NAMES.values()].join(', ') })
-  type?: string;
-
-  @QueryDatabase()
-  database?: string;
-}
-
-/** Query of a page of a database's changes. */
-export class HistoryScanQuery extends CountQuery {
-  @OptionalMatch(/^[ -~]+$/, { message: 'the cursor of the previous page' })
-  cursor?: string;
-
-  @OptionalText({ message: 'a pattern such as user:*' })
-  match?: string;
-
-  @OptionalText(TIME)
-  from?: string;
-
-  @OptionalText(TIME)
-  until?: string;
-
-  @OptionalText(USER_NAME)
-  user?: string;
-
-  @OptionalText(ADDRESS)
-  addr?: string;
-
-  @OptionalText(CLIENT_NAME)
-  name?: string;
-
-  @QueryDatabase()
-  database?: string;
-}
-
-/** Query of the memory by prefix. The encoding is that of the prefix. */
-export class MemoryQuery extends HistoryQuery {
-  @OptionalText({ message: 'the start of key names, such as user:' })
-  prefix?: string;
-
-  @OptionalMatch(/^[^]{1,64}$/, { message: '1 to 64 characters' })
-  separator?: string;
-}
-
-/** Query of a PUT. */
-export class PutQuery extends KeyQuery {
-  @OptionalMatch(WHOLE_NUMBER, { message: 'seconds, an integer from 1' })
-  ttl?: string;
-
-  @OptionalMatch(WHOLE_NUMBER, TTL_MS)
-  ttl_ms?: string;
-
-  @QueryFlag()
-  keep_ttl?: string;
-}
-
-/** Query of the cluster's events. */
-export class EventsQuery {
-  @OptionalMatch(/^[0-9]{1,15}$/, { message: 'an index of an event, an integer from 0' })
-  since?: string;
-
-  @QueryCount()
-  limit?: string;
-
-  @OptionalMatch(EVENT_TYPES, { message: `${EVENT_KINDS.join(', ')}, or several of them with commas between` })
-  type?: string;
-}
-
-/** Query of a partition's failover. */
-export class FailoverQuery {
-  @OptionalMatch(/^[^]{1,255}$/, { message: 'the name of a storage node' })
-  node?: string;
-}
-
-/** Query of a request to forget a node. */
-export class ForgetQuery {
-  @QueryFlag()
-  force?: string;
-}
-
-/** Query of a request to compare replicas. */
-export class RepairQuery {
-  @OptionalMatch(/^[^]{1,255}$/, { message: 'the name of a store' })
-  store?: string;
-}
-
-/** Query of the hot keys. */
-export class HotKeysQuery {
-  @OptionalMatch(/^(?:[1-9][0-9]?|100)$/, { message: 'an integer from 1 to 100' })
-  count?: string;
-
-  @OptionalMatch(/^[^]{1,255}$/, { message: 'the name of a store' })
-  store?: string;
-}
-
-/** Query of a batch and of a store. */
-export class DatabaseQuery {
-  @QueryDatabase()
-  database?: string;
-}
+export const MemoryQuery = query({
+  prefix: allowing(
+    'the start of key names, such as user:',
+    text('Only keys that start with this, grouped by their next part.', 'user:'),
+  ),
+  separator: matching(
+    /^[^]{1,64}$/,
+    '1 to 64 characters',
+    having(text('The text that ends a prefix.'), { default: ':' }),
+  ),
+  encoding: choice(KEY_PATH_ENCODINGS, 'How the prefix is written.'),
+  database: queryDatabase('Only this database.'),
+  count: queryCount('The most prefixes and large keys.', 1_000, { default: 20 }),
+});

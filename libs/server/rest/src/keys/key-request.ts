@@ -7,6 +7,7 @@ import { decodeBase64Url, percentDecode } from '../http/percent-decoding.js';
 import { invalidField } from '../problems/problem.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { validated } from '../http/validation.js';
+import type { Shape } from '../http/schema.js';
 
 export interface KeyRequest<Q extends KeyQuery> {
   readonly target: CommandTarget;
@@ -19,11 +20,11 @@ export function keyRequestOf<Q extends KeyQuery>(
   commands: CommandRunner,
   store: string,
   request: RestRequest,
-  queryClass: new () => Q,
+  queryShape: Shape<Q>,
 ): KeyRequest<Q> {
   commands.store(store);
   const { origin } = contextOf(request);
-  const query = validated(queryClass, request.query);
+  const query = validated(queryShape, request.query);
   const database = commands.database(store, query.database);
   const target = { store, database, consistency: consistencyOf(request.headers), origin };
   return { target, key: decodedKey(request, query.encoding), query };

@@ -20,6 +20,8 @@ import { BodyReader } from '../http/request-body.js';
 import type { RestRequest, RestResponse } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { textOfBytes } from '../batch/batch-text.js';
+import type { Static } from '../http/schema.js';
+import type { EntryReply } from './key-schemas.js';
 
 const BYTES_TYPE = 'application/octet-stream';
 const JSON_TYPE = 'application/json';
@@ -148,7 +150,7 @@ function jsonOf(key: Uint8Array, entry: Entry): Uint8Array {
       `a value longer than ${REST_BOUNDS.maxJsonValueBytes} bytes is not shown as JSON; ask for ${BYTES_TYPE}`,
     );
   }
-  const fields = {
+  const fields: Static<typeof EntryReply> = {
     key: textOfBytes(key, 'base64').value,
     value: textOfBytes(entry.value, 'base64').value,
     encoding: 'base64',

@@ -5,32 +5,27 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
-import { IsString } from '#libs/server/validation';
 import { authorize, callerOf } from '../access/authorize.js';
 import { ALL_RIGHTS } from '../access/credentials.js';
 import type { Words } from '../access/route-commands.js';
-import { TEXT_ENCODINGS, type TextEncoding } from '../batch/batch-entries.js';
 import { bytesOf, textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { decodeBase64Url } from '../http/percent-decoding.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
-import { validated } from '../http/validation.js';
+import { allowing, validated } from '../http/validation.js';
 import { invalidField } from '../problems/problem.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
-import { DatabaseQuery, MemoryQuery } from './key-queries.js';
-import { OptionalBoolean, OptionalChoice } from '../http/optional-fields.js';
+import { MemoryQuery, PATTERN } from './key-queries.js';
+import { DatabaseQuery } from '../http/query-fields.js';
+import { encoding, flag, optional, requestModel, type Static, text } from '../http/schema.js';
+import type { UnlinkedReply } from './key-schemas.js';
 
-export class UnlinkBody {
-  @IsString({ message: 'a pattern such as user:*, or * for all keys' })
-  match!: string;
-
-  @OptionalChoice(TEXT_ENCODINGS)
-  encoding?: TextEncoding | null;
-
-  @OptionalBoolean()
-  dry_run?: boolean | null;
-}
+export const UnlinkBody = requestModel('Unlink', 'The keys to delete.', {
+  match: allowing(`${PATTERN}, or * for all keys`, text('A glob pattern.')),
+  encoding: optional(encoding('How the pattern is written.')),
+  dry_run: optional(flag('Only counts the keys.')),
+});
 
 @Controller(`${API_PREFIX}/stores/:store`)
 export class PrefixesController {
@@ -53,7 +48,7 @@ export class PrefixesController {
   /** Replies only when all keys are deleted, however long that takes. */
   @Post('unlink')
   @HttpCode(200)
-  async unlink(@Param('store') store: string, @Req() request: RestRequest): Promise<{ readonly keys: number }> {
+  async unlink(@Param('store') store: string, @Req() request: RestRequest): Promise<Static<typeof UnlinkedReply>> {
     this.commands.store(store);
     const { database } = validated(DatabaseQuery, request.query);
     const body = validated(UnlinkBody, await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes));

@@ -2,16 +2,21 @@
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import type { Words } from '../access/route-commands.js';
+import { count, decimal, list, object, type Static, text } from '../http/schema.js';
 
 export const MAX_SERIES_POINTS = 500;
 
-export interface SeriesDetails {
-  readonly samples: number;
-  readonly retention_ms: number;
-  readonly labels: readonly { readonly name: string; readonly value: string }[];
-  readonly bucket_ms: number;
-  readonly points: readonly { readonly time_ms: number; readonly value: number }[];
-}
+export const SeriesDetails = object('A time series, if the caller may run TS.INFO and TS.RANGE.', {
+  samples: count('Its samples.'),
+  retention_ms: count('Its retention, or 0.'),
+  labels: list(object('A label.', { name: text('Its name.'), value: text('Its value.') }), 'Its labels.'),
+  bucket_ms: count('The period that each point averages.'),
+  points: list(
+    object('A point.', { time_ms: count('Its start.'), value: decimal('Its average.') }),
+    `Up to ${MAX_SERIES_POINTS} points that cover all samples.`,
+  ),
+});
+type SeriesDetails = Static<typeof SeriesDetails>;
 
 export async function seriesDetails(
   key: Uint8Array,

@@ -5,24 +5,12 @@
 import type { INestApplication } from '@nestjs/common';
 import { DocumentBuilder, type OpenAPIObject, SwaggerModule } from '@nestjs/swagger';
 import { RestModule } from '../rest-module.js';
-import { describeBatches } from './batch-api.js';
-import { describeCluster } from './cluster-api.js';
-import { describeClusterOperations } from './cluster-operations-api.js';
-import { describeCollections } from './collections-api.js';
-import { describeDocuments } from './documents-api.js';
-import { describeCommandLine } from './command-line-api.js';
-import { describeConfig } from './config-api.js';
-import { describeDiagnostics } from './diagnostics-api.js';
-import { describeHistory } from './history-api.js';
-import { describeAdvice } from './advice-api.js';
-import { describeHotKeys } from './hot-keys-api.js';
-import { describeKeyBrowsing } from './key-browsing-api.js';
-import { describeKeys } from './keys-api.js';
-import { describeNodeTools } from './node-tools-api.js';
-import { describePrefixes } from './prefixes-api.js';
-import { describeStores } from './stores-api.js';
-import { SCHEMAS } from './schemas.js';
-import { describeSearch } from './search-api.js';
+import { COMPONENTS } from './components.js';
+// These modules decorate the controllers when they load.
+import './cluster-api.js';
+import './databases-api.js';
+import './keys-api.js';
+import './stores-api.js';
 
 const DESCRIPTION = [
   'Entries, stores and the cluster of HyperCache over HTTP.',
@@ -34,10 +22,7 @@ const DESCRIPTION = [
 const TOKEN_SCHEME = 'token';
 const USER_SCHEME = 'user';
 
-let isDescribed = false;
-
 export function createDocument(app: INestApplication, version: string): OpenAPIObject {
-  describeOnce();
   const config = new DocumentBuilder()
     .setOpenAPIVersion('3.1.0')
     .setTitle('HyperCache')
@@ -58,29 +43,6 @@ export function createDocument(app: INestApplication, version: string): OpenAPIO
     .addSecurityRequirements(USER_SCHEME)
     .build();
   const document = SwaggerModule.createDocument(app, config, { include: [RestModule], autoTagControllers: false });
-  document.components = { ...document.components, schemas: { ...SCHEMAS } };
+  document.components = { ...document.components, schemas: COMPONENTS };
   return document;
-}
-
-/** Runs once, because the decorators store metadata on classes that all applications of a process share. */
-function describeOnce(): void {
-  if (isDescribed) return;
-  isDescribed = true;
-  describeKeys();
-  describeHistory();
-  describeBatches();
-  describeStores();
-  describeCluster();
-  describeClusterOperations();
-  describeHotKeys();
-  describeAdvice();
-  describeDiagnostics();
-  describeCollections();
-  describeDocuments();
-  describeSearch();
-  describeKeyBrowsing();
-  describePrefixes();
-  describeCommandLine();
-  describeNodeTools();
-  describeConfig();
 }

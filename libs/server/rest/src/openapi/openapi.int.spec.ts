@@ -1,11 +1,10 @@
-import { BatchBody, GetEntry, KeyEntry, SetEntry } from '../batch/batch-entries.js';
-import { GetQuery, HistoryScanQuery, PutQuery } from '../keys/key-queries.js';
+import { BATCH_GET, GetEntry, KeyEntry, SetEntry } from '../batch/batch-entries.js';
+import { GetQuery, PutQuery } from '../keys/key-queries.js';
 import { methodsAt } from '../http/routes.js';
-import { ForgetBody, RestoreBody, UndoBody } from '../stores/history-controller.js';
-import { FilterBody, StoreBody, StoreUpdateBody, TtlPrefixBody } from '../stores/store-body.js';
+import { ForgetBody, HistoryScanQuery, RestoreBody, UndoBody } from '../stores/history-requests.js';
+import { FilterBody, STORE_FIELDS, StoreBody, StoreUpdateBody } from '../stores/store-body.js';
 import { RestFixture } from '../testing/rest-fixture.js';
 import { faultsOf, type Schemas } from '../testing/schema-faults.js';
-import { fieldsOf } from '../http/validation.js';
 
 interface Parameter {
   readonly name: string;
@@ -148,26 +147,27 @@ describe('the OpenAPI document', () => {
 
   it('names the fields that are checked', () => {
     const { schemas } = document.components;
+    const fieldsOf = (shape: { properties: object }): string[] => Object.keys(shape.properties);
     const propertiesOf = (name: string): string[] => Object.keys(schemas[name].properties as object).toSorted();
-    expect(propertiesOf('GetEntry')).toEqual([...fieldsOf(GetEntry)].toSorted());
-    expect(propertiesOf('SetEntry')).toEqual([...fieldsOf(SetEntry)].toSorted());
-    expect(propertiesOf('KeyEntry')).toEqual([...fieldsOf(KeyEntry)].toSorted());
-    expect(propertiesOf('NewStore')).toEqual([...fieldsOf(StoreBody)].toSorted());
-    expect(propertiesOf('StoreChanges')).toEqual([...fieldsOf(StoreUpdateBody)].toSorted());
-    expect(propertiesOf('StoreFilterChanges')).toEqual([...fieldsOf(FilterBody)].toSorted());
-    expect(propertiesOf('TtlPrefix')).toEqual([...fieldsOf(TtlPrefixBody)].toSorted());
-    expect(propertiesOf('BatchGet')).toEqual([...fieldsOf(BatchBody)]);
-    expect(propertiesOf('Restore')).toEqual([...fieldsOf(RestoreBody)].toSorted());
-    expect(propertiesOf('Forget')).toEqual([...fieldsOf(ForgetBody)].toSorted());
-    expect(propertiesOf('Undo')).toEqual([...fieldsOf(UndoBody)].toSorted());
+    expect(propertiesOf('GetEntry')).toEqual(fieldsOf(GetEntry).toSorted());
+    expect(propertiesOf('SetEntry')).toEqual(fieldsOf(SetEntry).toSorted());
+    expect(propertiesOf('KeyEntry')).toEqual(fieldsOf(KeyEntry).toSorted());
+    expect(propertiesOf('NewStore')).toEqual(fieldsOf(StoreBody).toSorted());
+    expect(propertiesOf('StoreChanges')).toEqual(fieldsOf(StoreUpdateBody).toSorted());
+    expect(propertiesOf('StoreFilterChanges')).toEqual(fieldsOf(FilterBody).toSorted());
+    expect(propertiesOf('TtlPrefix')).toEqual(fieldsOf(STORE_FIELDS.ttl_prefixes.items).toSorted());
+    expect(propertiesOf('BatchGet')).toEqual(fieldsOf(BATCH_GET.body));
+    expect(propertiesOf('Restore')).toEqual(fieldsOf(RestoreBody).toSorted());
+    expect(propertiesOf('Forget')).toEqual(fieldsOf(ForgetBody).toSorted());
+    expect(propertiesOf('Undo')).toEqual(fieldsOf(UndoBody).toSorted());
     const queriesOf = (method: string, path = 'keys/{key}'): string[] =>
       document.paths[`/api/v1/stores/{store}/${path}`][method].parameters
         .filter((each) => each.in === 'query')
         .map(({ name }) => name)
         .toSorted();
-    expect(queriesOf('get')).toEqual([...fieldsOf(GetQuery)].toSorted());
-    expect(queriesOf('put')).toEqual([...fieldsOf(PutQuery)].toSorted());
-    expect(queriesOf('get', 'history')).toEqual([...fieldsOf(HistoryScanQuery)].toSorted());
+    expect(queriesOf('get')).toEqual(fieldsOf(GetQuery).toSorted());
+    expect(queriesOf('put')).toEqual(fieldsOf(PutQuery).toSorted());
+    expect(queriesOf('get', 'history')).toEqual(fieldsOf(HistoryScanQuery).toSorted());
   });
 
   it('matches the real replies', async () => {

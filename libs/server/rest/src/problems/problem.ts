@@ -5,6 +5,9 @@
  */
 import { HttpException } from '@nestjs/common';
 import { ERRORS, type ErrorCode } from '#libs/foundation/kernel';
+import type { FieldFault, Problem } from './problem-schema.js';
+
+export type { FieldFault, Problem };
 
 export const PROBLEM_CONTENT_TYPE = 'application/problem+json';
 
@@ -55,30 +58,9 @@ const TITLES: Partial<Record<ErrorCode, string>> = {
 
 export type ProblemCode = ErrorCode | keyof typeof HTTP_PROBLEMS;
 
-export interface FieldFault {
-  readonly field: string;
-  /** The value as given, shortened. */
-  readonly value: string;
-  /** The allowed values. If they cannot be listed, `reason` describes the error instead. */
-  readonly allowed?: string;
-  readonly reason?: string;
-}
-
 /** An error of a field whose allowed values are known. */
 export interface ValueFault extends FieldFault {
   readonly allowed: string;
-}
-
-export interface Problem {
-  readonly type: string;
-  readonly title: string;
-  readonly status: number;
-  readonly detail: string;
-  readonly code: string;
-  /** True if nothing was executed, so that the same request may be sent again. */
-  readonly retriable: boolean;
-  readonly errors?: readonly FieldFault[];
-  readonly correlation_id?: string;
 }
 
 export type ResponseHeaders = Readonly<Record<string, string>>;

@@ -2,74 +2,79 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { errorCodeOf } from '#libs/foundation/kernel';
 import { decodeReply, RespError, type RespValue } from '#libs/protocol/resp';
-import { IsArray, IsInt, IsObject, IsOptional, IsString, Max, Min } from '#libs/server/validation';
 import { authorize, callerOf } from '../access/authorize.js';
 import type { Words } from '../access/route-commands.js';
-import type { TextEncoding } from '../batch/batch-entries.js';
-import { bytesOf, type EncodedText, textOfBytes } from '../batch/batch-text.js';
+import { bytesOf, textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { consistencyOf } from '../commands/consistency.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
-import { validated } from '../http/validation.js';
+import { allowing, ANY_OBJECT, checkedAs, validated } from '../http/validation.js';
 import { failure, invalidField } from '../problems/problem.js';
 import { problemOfReply } from '../problems/reply-problem.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
-import { OptionalBoolean, OptionalText } from '../http/optional-fields.js';
+import {
+  allOptional,
+  count,
+  decimal,
+  dictionary,
+  encoding,
+  flag,
+  having,
+  KEY_FIELDS,
+  list,
+  model,
+  object,
+  requestModel,
+  type Static,
+  text,
+  type TextEncoding,
+} from '../http/schema.js';
 
-export const DEFAULT_RESULTS = 10;
-export const MAX_RESULTS = 1000;
+const DEFAULT_RESULTS = 10;
+const MAX_RESULTS = 1000;
 
-const TEXT = { message: 'a text' };
-const TEXTS = { message: 'a list of texts' };
-const OFFSET = { message: 'an integer from 0' };
-const LIMIT = { message: `an integer from 0 to ${MAX_RESULTS}` };
-const PARAMETERS = { message: 'an object of texts' };
+const textsByName = (value: string, description: string) =>
+  checkedAs(ANY_OBJECT, 'an object of texts', dictionary(text(value), description));
 
-export class SearchBody {
-  @IsString(TEXT)
-  index!: string;
+export const SearchBody = requestModel('Search', 'A query.', {
+  index: text('An index or an alias.'),
+  query: text('In dialect 2.'),
+  ...allOptional({
+    params: textsByName('A value.', 'The parameters of the query.'),
+    base64_params: textsByName('Base64.', 'Binary ones, such as vectors.'),
+    fields: allowing(
+      'a list of texts',
+      list(text('A field or a JSON path.'), 'The fields to return. The default is the whole document.'),
+    ),
+    sort_by: text('A field of the index, or a distance.'),
+    descending: flag('Reverses the order of `sort_by`.'),
+    offset: allowing('an integer from 0', count('The results to skip.')),
+    limit: allowing(
+      `an integer from 0 to ${MAX_RESULTS}`,
+      having(count('The results to return.'), { default: DEFAULT_RESULTS, maximum: MAX_RESULTS }),
+    ),
+  }),
+});
+type SearchBody = Static<typeof SearchBody>;
 
-  @IsString(TEXT)
-  query!: string;
-
-  @IsOptional()
-  @IsObject(PARAMETERS)
-  params?: Record<string, unknown> | null;
-
-  @IsOptional()
-  @IsObject(PARAMETERS)
-  base64_params?: Record<string, unknown> | null;
-
-  @IsOptional()
-  @IsArray(TEXTS)
-  @IsString({ ...TEXTS, each: true })
-  fields?: string[] | null;
-
-  @OptionalText(TEXT)
-  sort_by?: string | null;
-
-  @OptionalBoolean()
-  descending?: boolean | null;
-
-  @IsOptional()
-  @IsInt(OFFSET)
-  @Min(0, OFFSET)
-  offset?: number | null;
-
-  @IsOptional()
-  @IsInt(LIMIT)
-  @Min(0, LIMIT)
-  @Max(MAX_RESULTS, LIMIT)
-  limit?: number | null;
-}
-
-interface SearchResult {
-  readonly key: string;
-  readonly key_encoding: TextEncoding;
-  readonly score: number;
-  readonly fields: readonly ({ readonly name: string } & EncodedText)[];
-}
+const Field = object('A field.', {
+  name: text('Its name.', 'name'),
+  value: text('Its value.', 'Tea'),
+  encoding: encoding('How the value is written.'),
+});
+const SearchResult = object('A document.', {
+  ...KEY_FIELDS,
+  score: decimal('Its BM25 score.', 0.29),
+  fields: list(Field, 'Its fields. A whole JSON document is the field `$`.'),
+});
+export const SearchReply = model('SearchResults', 'A page.', {
+  total: count('All matches.', 1),
+  results: list(SearchResult, 'The requested matches.'),
+});
+export const IndexesReply = model('Indexes', 'Search indexes.', {
+  indexes: list(text('A name.'), 'Those whose keys the user may read.', ['items']),
+});
 
 @Controller(`${API_PREFIX}/stores/:store`)
 export class SearchController {
@@ -79,16 +84,13 @@ export class SearchController {
   ) {}
 
   @Get('indexes')
-  async list(@Param('store') store: string, @Req() request: RestRequest): Promise<{ indexes: string[] }> {
+  async list(@Param('store') store: string, @Req() request: RestRequest): Promise<Static<typeof IndexesReply>> {
     return { indexes: ((await this.run(request, store, ['FT._LIST'])) as Uint8Array[]).map(nameOf) };
   }
 
   @Post('search')
   @HttpCode(200)
-  async search(
-    @Param('store') store: string,
-    @Req() request: RestRequest,
-  ): Promise<{ total: number; results: SearchResult[] }> {
+  async search(@Param('store') store: string, @Req() request: RestRequest): Promise<Static<typeof SearchReply>> {
     const body = validated(SearchBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
     const reply = mapOf(await this.run(request, store, commandOf(body)));
     return { total: Number(reply.get('total_results')), results: (reply.get('results') as RespValue[]).map(resultOf) };
@@ -134,7 +136,7 @@ function pairsOf(body: SearchBody, field: 'params' | 'base64_params', encoding: 
   });
 }
 
-function resultOf(item: RespValue): SearchResult {
+function resultOf(item: RespValue): Static<typeof SearchResult> {
   const result = mapOf(item);
   const key = textOfBytes(result.get('id') as Uint8Array);
   const fields = Array.from(mapOf(result.get('extra_attributes') ?? []), ([name, value]) => ({

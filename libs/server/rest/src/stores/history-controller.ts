@@ -1,78 +1,17 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
-import { assert, MAX_DATABASES, latin1Text, utf8Text } from '#libs/foundation/kernel';
+import { assert, latin1Text, utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
-import { IsIn, IsOptional, IsString } from '#libs/server/validation';
 import { authorize, callerOf } from '../access/authorize.js';
 import { textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner, type CommandTarget } from '../commands/command-runner.js';
-import { ADDRESS, CLIENT_NAME, DatabaseQuery, HistoryQuery, HistoryScanQuery, USER_NAME } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { queryTime } from '../keys/query-time.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
 import { validated } from '../http/validation.js';
-import { OptionalBoolean, OptionalText } from '../http/optional-fields.js';
-
-const TIME = { message: 'Unix milliseconds as a text, ISO 8601, or a time before now such as -10m' };
-const PATTERN = { message: 'a pattern such as user:*, or * for all keys' };
-
-/** Body of a restore. */
-export class RestoreBody {
-  @IsString(TIME)
-  to!: string;
-
-  @IsString(PATTERN)
-  match!: string;
-
-  @IsOptional()
-  @IsIn(Array.from({ length: MAX_DATABASES }, (_, database) => database), {
-    message: `an integer from 0 to ${MAX_DATABASES - 1}`,
-  })
-  into?: number | null;
-
-  @OptionalBoolean()
-  dry_run?: boolean | null;
-}
-
-/** Body of an undo. */
-export class UndoBody {
-  @IsString(TIME)
-  from!: string;
-
-  @OptionalText(TIME)
-  until?: string | null;
-
-  @OptionalText(USER_NAME)
-  user?: string | null;
-
-  @OptionalText(ADDRESS)
-  addr?: string | null;
-
-  @OptionalText(CLIENT_NAME)
-  name?: string | null;
-
-  @IsString(PATTERN)
-  match!: string;
-
-  @OptionalBoolean()
-  dry_run?: boolean | null;
-
-  @OptionalBoolean()
-  whole?: boolean | null;
-
-  @OptionalBoolean()
-  force?: boolean | null;
-}
-
-/** Body of a request to erase earlier versions. */
-export class ForgetBody {
-  @IsString(PATTERN)
-  match!: string;
-
-  @OptionalBoolean()
-  dry_run?: boolean | null;
-}
+import { DatabaseQuery } from '../http/query-fields.js';
+import { ForgetBody, HistoryQuery, HistoryScanQuery, RestoreBody, UndoBody } from './history-requests.js';
 
 /** One of a key's versions: the fields of HISTORY, with the value in base64. */
 export interface VersionReply {

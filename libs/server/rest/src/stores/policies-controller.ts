@@ -1,21 +1,14 @@
 import { Controller, Get } from '@nestjs/common';
 import { policyRows } from '#libs/commands';
 import { API_PREFIX } from '../rest-options.js';
-
-interface PolicyReply {
-  readonly name: string;
-  readonly doc: string;
-  readonly bytes_per_entry: number;
-  readonly redis_names: readonly string[];
-  /** The store types that use this policy by default. */
-  readonly default_of: readonly string[];
-}
+import type { Static } from '../http/schema.js';
+import type { PoliciesReply } from './store-schemas.js';
 
 /** The eviction policies that stores may have. */
 @Controller(`${API_PREFIX}/policies`)
 export class PoliciesController {
   @Get()
-  list(): { readonly policies: readonly PolicyReply[] } {
+  list(): Static<typeof PoliciesReply> {
     const policies = policyRows().map(({ name, doc, bytesPerEntry, redisNames, defaultOf }) => ({
       name,
       doc,

@@ -9,14 +9,7 @@ import { failure } from '../problems/problem.js';
 import { problemOfReply } from '../problems/reply-problem.js';
 import { changesOf, type StoreUpdateBody } from './store-body.js';
 import { refusedDefinition } from './store-fault-fields.js';
-
-export interface PlanReply {
-  readonly keys: number;
-  readonly bytes: number;
-  readonly pause_ms: number;
-  readonly ends_history: boolean;
-  readonly needs_force: boolean;
-}
+import type { PlanReply } from './store-schemas.js';
 
 /** Whether the body is for {@link changePrefixes}. Throws a 400 if it misuses `dry_run`. */
 export function changesPrefixes(commands: CommandRunner, name: string, body: StoreUpdateBody): boolean {

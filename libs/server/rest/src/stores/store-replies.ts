@@ -1,68 +1,7 @@
 /** The REST form of stores. */
 import { gatheringOf, requestedFactor, type TableStore } from '#libs/control/cluster';
-import {
-  type ClusterView,
-  type Field,
-  filterStatistics,
-  type NearFilterFigures,
-  nearFilterStatistics,
-  NO_NEAR_FILTER,
-  statisticsFields,
-  type StoreSummary,
-  erasingNodes,
-  trailingStatistics,
-} from '#libs/commands';
-
-export interface FilterReply {
-  readonly enabled: boolean;
-  readonly false_positive_rate: number;
-  readonly near_staleness_ms: number;
-}
-
-export interface StoreReply {
-  readonly name: string;
-  readonly type: string;
-  readonly policy: string;
-  readonly eviction_scope: string;
-  readonly memory_limit_bytes: number;
-  readonly default_ttl_ms: number | null;
-  readonly ttl_prefixes: readonly { readonly prefix: string; readonly ttl_ms: number }[];
-  readonly idle_ttl_ms: number | null;
-  readonly max_ttl_ms: number | null;
-  readonly timestamps: boolean;
-  readonly replicas: number;
-  /** Both are present only until a raise of `replicas` is in effect. */
-  readonly replicas_in_effect?: number;
-  readonly raise_status?: string;
-  readonly changes: string;
-  readonly engine: string;
-  readonly max_disk_bytes: number;
-  readonly history_ms: number;
-  readonly max_history_bytes: number;
-  readonly consistency: string;
-  readonly failover: string;
-  readonly conflicts: string;
-  readonly replica_staleness_ms: number;
-  readonly together: readonly string[];
-  /** Both are present only if they are not empty. */
-  readonly gathered?: readonly string[];
-  readonly history_ended?: readonly { readonly prefix: string; readonly at_ms: number }[];
-  /** Present only once HISTORY-FORGET has been used in the store. */
-  readonly erasing_nodes?: number;
-  readonly durable: boolean;
-  /** Only in the reply to a request that makes the store durable. */
-  readonly warning?: string;
-  readonly filter: FilterReply;
-}
-
-/** The fields of HSTATS, with numeric ones converted to numbers. */
-export type StoreStatisticsReply = Readonly<Record<string, number | string | boolean>>;
-
-export interface FilterDetailReply extends FilterReply {
-  /** The filter's statistics across all storage nodes, or null if they are unreachable. */
-  readonly statistics: Readonly<Record<string, number | string>> | null;
-  readonly statistics_error?: string;
-}
+import { type ClusterView, erasingNodes } from '#libs/commands';
+import type { FilterReply, StoreReply } from './store-schemas.js';
 
 export function storeReply(store: TableStore, cluster: Pick<ClusterView, 'raiseStatus' | 'members'>): StoreReply {
   const gathered = gatheringOf(store).prefixes.map(({ prefix }) => prefix);
@@ -105,44 +44,6 @@ export function filterReply({ filter }: TableStore): FilterReply {
     false_positive_rate: filter.falsePositiveRate,
     near_staleness_ms: filter.nearStalenessMs,
   };
-}
-
-export function statisticsReply(
-  { name, replicas, filter }: Pick<TableStore, 'name' | 'replicas' | 'filter'>,
-  summary: StoreSummary,
-  near: NearFilterFigures = NO_NEAR_FILTER,
-  keys = 0,
-): StoreStatisticsReply {
-  return {
-    store: name,
-    replicas,
-    keys,
-    ...numbersOf(statisticsFields(summary)),
-    filter_enabled: filter.enabled,
-    filter_false_positive_rate: filter.falsePositiveRate,
-    filter_near_staleness_ms: filter.nearStalenessMs,
-    ...numbersOf(nearFilterStatistics(near)),
-    ...numbersOf(trailingStatistics(summary)),
-  };
-}
-
-export function filterStatisticsReply(
-  summary: StoreSummary,
-  near: NearFilterFigures = NO_NEAR_FILTER,
-): Readonly<Record<string, number | string>> {
-  const fields = filterStatistics(summary).map(([name, value]): Field => [name.replace(/^filter_/, ''), value]);
-  const nearFields = nearFilterStatistics(near).map(([name, value]): Field => [name.replace('_filter', ''), value]);
-  return numbersOf([...fields, ...nearFields]);
-}
-
-function numbersOf(fields: readonly Field[]): Record<string, number | string> {
-  return Object.fromEntries(fields.map(([name, value]) => [name, numberOf(value)]));
-}
-
-/** RESP writes ratios as text, and JSON as numbers. */
-function numberOf(value: unknown): number | string {
-  const number = Number(value);
-  return Number.isFinite(number) ? number : String(value);
 }
 
 function ttlReply(ms: number): number | null {

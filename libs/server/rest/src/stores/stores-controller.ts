@@ -14,33 +14,23 @@ import { ProblemException } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RequestOrigin, type RestRequest, type RestResponse } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
-import { changePrefixes, changesPrefixes, type PlanReply } from './prefix-change.js';
+import { changePrefixes, changesPrefixes } from './prefix-change.js';
 import { checkForQueue } from './queue-check.js';
 import { changesOf, FilterBody, filterOf, StoreBody, type StoreChangesBody, StoreUpdateBody } from './store-body.js';
-import { outageOf, type StoreOutage } from './store-outage.js';
-import {
-  filterReply,
-  filterStatisticsReply,
-  statisticsReply,
-  storeReply,
-  type FilterDetailReply,
-  type FilterReply,
-  type StoreReply,
-  type StoreStatisticsReply,
-} from './store-replies.js';
+import { outageOf } from './store-outage.js';
 import { validated } from '../http/validation.js';
-
-interface StoreStatistics {
-  readonly keys: number;
-  /** The key count of each non-empty database. */
-  readonly databases: Readonly<Record<string, number>>;
-}
-
-interface StoreDetailReply extends StoreReply {
-  /** Null if the storage nodes are unreachable. */
-  readonly statistics: StoreStatistics | null;
-  readonly statistics_error?: string;
-}
+import type { Static } from '../http/schema.js';
+import { filterReply, storeReply } from './store-replies.js';
+import type {
+  DroppedStoreReply,
+  FilterDetailReply,
+  FilterReply,
+  KeyCounts,
+  StoreDetailReply,
+  StoreReply,
+  StoresReply,
+} from './store-schemas.js';
+import { filterStatisticsReply, statisticsReply, type StoreStatisticsReply } from './store-statistics.js';
 
 /** Lists, creates, changes and drops stores, and reports their statistics. */
 @Controller(`${API_PREFIX}/stores`)
@@ -52,7 +42,7 @@ export class StoresController {
   ) {}
 
   @Get()
-  list(@Req() request: RestRequest): { readonly stores: readonly (StoreReply & { readonly outage?: StoreOutage })[] } {
+  list(@Req() request: RestRequest): Static<typeof StoresReply> {
     const { view, routing } = this.options.gateway;
     const faults = { refusedStores: view.coverage().refusedStores, refusingDisks: view.health().refusingDisks };
     const stores = this.visibleStores(request).map((store) => {
@@ -73,10 +63,7 @@ export class StoresController {
   }
 
   @Patch(':store')
-  async alter(
-    @Param('store') name: string,
-    @Req() request: RestRequest,
-  ): Promise<StoreReply & { readonly plan?: PlanReply }> {
+  async alter(@Param('store') name: string, @Req() request: RestRequest): Promise<StoreReply> {
     const body = validated(StoreUpdateBody, await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes));
     if (changesPrefixes(this.commands, name, body)) {
       const plan = await changePrefixes(this.commands, name, body, request);
@@ -93,7 +80,7 @@ export class StoresController {
     @Param('store') name: string,
     @Req() request: RestRequest,
     @Res({ passthrough: true }) response: RestResponse,
-  ): Promise<{ readonly disabled_users: readonly string[] } | undefined> {
+  ): Promise<Static<typeof DroppedStoreReply> | undefined> {
     const { users, steps } = this.options.gateway.storeDrop(name);
     for (const changes of steps) await this.commands.change(changes, contextOf(request).origin);
     if (users.length > 0) return { disabled_users: users };
@@ -155,7 +142,7 @@ export class StoresController {
     return summariesOf(reply).get(store) ?? new StoreSummary();
   }
 
-  private async statistics(store: string, origin: RequestOrigin): Promise<StoreStatistics> {
+  private async statistics(store: string, origin: RequestOrigin): Promise<KeyCounts> {
     const sizes = (await this.commands.run({ store, database: 0, origin }, ['HC.DBSIZES'])) as number[][];
     const databases: Record<string, number> = {};
     for (const [database, count] of sizes) if (count > 0) databases[database] = (databases[database] ?? 0) + count;
