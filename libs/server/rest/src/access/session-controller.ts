@@ -1,3 +1,4 @@
+/** The route that reports the caller's rights, and its reply. */
 import { Controller, Get, Inject, Req } from '@nestjs/common';
 import { databasesOf, DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { latin1Bytes, utf8Text } from '#libs/foundation/kernel';

@@ -6,9 +6,6 @@ import type { Words } from '../access/route-commands.js';
 import type { TextEncoding } from '../http/schema.js';
 import { textOfBytes } from '../batch/batch-text.js';
 
-export const MAX_PAGE_ELEMENTS = 1000;
-export const DEFAULT_PAGE_ELEMENTS = 100;
-
 export interface PageRequest {
   readonly key: Uint8Array;
   /** Undefined for the first page. */

@@ -2,7 +2,6 @@ import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/com
 import { authorize, isAllowed } from '../access/authorize.js';
 import { CollectionEditBody, editResult } from './collection-edits.js';
 import {
-  DEFAULT_PAGE_ELEMENTS,
   encoder,
   encodingOf,
   fieldTtlsCommand,
@@ -15,7 +14,7 @@ import { elementCondition } from './element-conditions.js';
 import { decodedArguments } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { runWrite } from '../conditional/scripted-write.js';
-import { CollectionEditQuery, CollectionQuery } from '../keys/key-queries.js';
+import { CollectionEditQuery, CollectionQuery, DEFAULT_PAGE_ELEMENTS } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { failure, invalidField, noSuchKey } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';

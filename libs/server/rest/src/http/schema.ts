@@ -29,7 +29,7 @@ export const base64 = (description: string, example: string): Schema<string> =>
 export const encoding = (description: string): Schema<TextEncoding> =>
   having(choice(TEXT_ENCODINGS, description, 'utf8'), { default: 'utf8' });
 
-export function choice<const Word extends string>(words: readonly Word[], description: string, example?: Word): Schema<Word> {
+export function choice<Word extends string>(words: readonly Word[], description: string, example?: Word): Schema<Word> {
   return having(text(description, example), { enum: words }) as Schema<Word>;
 }
 

@@ -1,6 +1,5 @@
 /** The queries of the routes for keys. */
 import { TYPE_NAMES } from '#libs/commands';
-import { DEFAULT_PAGE_ELEMENTS, MAX_PAGE_ELEMENTS } from '../collections/collection-pages.js';
 import { DATABASE, matching, query, queryCount, queryDatabase, queryFlag } from '../http/query-fields.js';
 import { choice, encoding, having, integer, type Static, text } from '../http/schema.js';
 import { allowing } from '../http/validation.js';
@@ -11,6 +10,8 @@ export type KeyPathEncoding = (typeof KEY_PATH_ENCODINGS)[number];
 
 export const TIME = 'Unix milliseconds, ISO 8601, or a time before now such as -10m';
 export const PATTERN = 'a pattern such as user:*';
+export const DEFAULT_PAGE_ELEMENTS = 100;
+const MAX_PAGE_ELEMENTS = 1000;
 const MAX_PREVIEW_BYTES = 65_536;
 const CURSOR = 'the next_cursor of the previous page';
 const TYPES = [...TYPE_NAMES.values()];

@@ -135,7 +135,7 @@ const DOCUMENT_PROBLEMS = {
   WRONG_TYPE,
 };
 const WRITE = {
-  body: having(DOCUMENT, { description: 'Any JSON value. JSON text, up to limits.max_value_bytes' }),
+  body: having(DOCUMENT, { description: 'Any JSON value, as text of up to limits.max_value_bytes' }),
   replies: { 204: 'The value was written' },
   problems: {
     ...DOCUMENT_PROBLEMS,

@@ -138,10 +138,7 @@ const CHANGES = allOptional({
 export const StoreBody = requestModel(
   'NewStore',
   'A store to create. Its type supplies the defaults of omitted fields.',
-  {
-    name: STORE_NAME,
-    ...CHANGES,
-  },
+  { name: STORE_NAME, ...CHANGES },
 );
 export type StoreChangesBody = Omit<Static<typeof StoreBody>, 'name'>;
 
