@@ -237,9 +237,9 @@ export class SimCluster {
       onThrow: (process, error) => this.find(`${process} threw: ${formatError(error)}`),
       onDurableTable: (table) => this.follow(table),
       onLongTurn: (durationMs) =>
-        this.of('gateway').forEach((gateway) => gateway.excuse(durationMs, network.longestDelayMs)),
+        this.of('gateway').forEach((gateway) => gateway.excuseWork(durationMs, network.longestDelayMs)),
       onLongTransaction: (workingMs) =>
-        this.of('gateway').forEach((gateway) => gateway.excuse(workingMs, network.longestDelayMs, workingMs)),
+        this.of('gateway').forEach((gateway) => gateway.excuseWork(workingMs, network.longestDelayMs, workingMs)),
       onIdLost: (ended) => {
         this.crash(ended.name);
         this.queue.after(RESTART_AFTER_FAILURE_MS, () => ended.start());

@@ -110,6 +110,10 @@ export class SimMachine {
   private wallOffsetMs = 0;
   /** The total length and the end of the periods in which the process is paused or may extend its deadlines. */
   private readonly excused = { totalMs: 0, untilMs: 0 };
+  /** When the last report of a busy member can reach the socket, and the longest work that such reports name. */
+  private readonly reports = { untilMs: 0, workMs: 0 };
+  /** When the process's latest pause ends. */
+  private resumesAtMs = 0;
   /** The time of the last turn, if the gateway held commands for a relocation then. */
   private holdingAtMs: number | undefined;
 
@@ -134,14 +138,28 @@ export class SimMachine {
     return this.excused.totalMs - Math.max(0, this.excused.untilMs - this.world.queue.nowMs);
   }
 
-  /** Excuses a pause that began `elapsedMs` ago, of this process or of a busy member, and the grace period, which counts from the last report's arrival. */
-  excuse(pauseMs: number, reportDelayMs = 0, elapsedMs = 0): void {
+  /** Excuses a member's work that began `elapsedMs` ago. The grace period counts from when this process reads the last report. */
+  excuseWork(workMs: number, reportDelayMs: number, elapsedMs = 0): void {
+    const { reports } = this;
+    const { nowMs } = this.world.queue;
+    const arrivesAtMs = nowMs + workMs - elapsedMs + reportDelayMs;
+    reports.workMs = Math.max(workMs, reports.untilMs < nowMs ? 0 : reports.workMs);
+    reports.untilMs = Math.max(reports.untilMs, arrivesAtMs);
+    this.excuse(Math.max(arrivesAtMs, this.resumesAtMs), workMs);
+  }
+
+  /** The reports that arrive during a pause are read at its end. */
+  private excusePause(pauseMs: number): void {
+    const { nowMs } = this.world.queue;
+    this.resumesAtMs = nowMs + pauseMs;
+    this.excuse(this.resumesAtMs, Math.max(pauseMs, this.reports.untilMs < nowMs ? 0 : this.reports.workMs));
+  }
+
+  /** Excuses the time until `endMs`, and the grace period that follows a pause of this length. */
+  private excuse(endMs: number, pauseMs: number): void {
     const { excused, world } = this;
     const fromMs = Math.max(excused.untilMs, world.queue.nowMs);
-    excused.untilMs = Math.max(
-      fromMs,
-      world.queue.nowMs + pauseMs - elapsedMs + reportDelayMs + graceAfterMs(world.settings, pauseMs),
-    );
+    excused.untilMs = Math.max(fromMs, endMs + graceAfterMs(world.settings, pauseMs));
     excused.totalMs += excused.untilMs - fromMs;
   }
 
@@ -160,10 +178,11 @@ export class SimMachine {
     if (this.isUp) return;
     const { world, name } = this;
     const rng = world.rng.fork(`${name} life ${++this.incarnations}`);
+    this.resumesAtMs = 0;
     let overdueFrames = 0;
     const onTurn = (): void => {
       // The grace period continues while requests that have waited through a pause still succeed.
-      if ((this.gateway?.statistics.overdueFrames ?? 0) > overdueFrames) this.excuse(0);
+      if ((this.gateway?.statistics.overdueFrames ?? 0) > overdueFrames) this.excuse(world.queue.nowMs, 0);
       overdueFrames = this.gateway?.statistics.overdueFrames ?? 0;
       this.followLongTransactions();
       this.followHold();
@@ -173,7 +192,7 @@ export class SimMachine {
       ...world,
       rng: rng.fork('process'),
       onTurn,
-      onPause: (pauseMs) => this.excuse(pauseMs),
+      onPause: (pauseMs) => this.excusePause(pauseMs),
     });
     this.process = process;
     this.buses = [new SimBus(process, world.network), new SimBus(process, world.network)];
