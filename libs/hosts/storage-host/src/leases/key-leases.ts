@@ -74,8 +74,7 @@ export class KeyLeases {
     const holder = this.holders.get(link);
     const nowMs = this.clock.monotonicMs();
     if (holder === undefined || this.isClosed || nowMs < holder.pausedUntilMs) return undefined;
-    const isBlocked = (each: number): boolean => this.revocations.has(each) || this.cooling.has(each);
-    if (cellsOf(storeId, partition, cell).some(isBlocked)) return undefined;
+    if (cellsOf(storeId, partition, cell).some(this.isBlocked)) return undefined;
     return this.primaryUntilMs(partition) >= Math.max(nowMs, holder.untilMs) ? holder : undefined;
   }
 
@@ -161,6 +160,8 @@ export class KeyLeases {
     if (this.holders.size === 0) this.marks = undefined;
     this.flush();
   }
+
+  private readonly isBlocked = (cell: number): boolean => this.revocations.has(cell) || this.cooling.has(cell);
 
   private add(link: number, transmit: (frame: Uint8Array) => void, rng: Rng): LeaseHolder | undefined {
     const { holders } = this;

@@ -43,8 +43,6 @@ export class NodeStores {
   /** Undefined while keyspace notifications are off. */
   keyspaceEvents: KeyspaceNotifier | undefined;
   encodingThresholds = DEFAULT_ENCODING_THRESHOLDS;
-  /** Whether stores are switching to higher replication factors. No record may be written meanwhile. */
-  isSwitching = false;
   /** The epoch of the latest raise of a store's replication factor, or 0. */
   raisedEpoch = 0;
   /** Entry history. Undefined if the node has no persistence. */
@@ -53,6 +51,9 @@ export class NodeStores {
   positions = new GroupPositions(1);
   /** The replication factor by store id. Events carry it. */
   readonly factors = new Uint8Array(0x1_0000);
+  private hasSwitch = false;
+  /** The result of {@link factorsInUse}, which every lease of a gateway needs. Undefined after a change. */
+  private usedFactors: ReadonlySet<number> | undefined = undefined;
   /** Rotates which store builds its filter first. */
   private filterTurn = 0;
   /** Whether the warning about insufficient memory for replicas has been logged. */
@@ -84,6 +85,16 @@ export class NodeStores {
     this.lifetimes = new LifetimeWalk(this.remover, new ExpiryWriter(events, this.pressured, false), events);
   }
 
+  /** Whether stores are switching to higher replication factors. No record may be written meanwhile. */
+  get isSwitching(): boolean {
+    return this.hasSwitch;
+  }
+
+  set isSwitching(isSwitching: boolean) {
+    this.hasSwitch = isSwitching;
+    this.usedFactors = undefined;
+  }
+
   /** Call this before adding a store. `wake` resumes the operations that wait for keys. */
   openTier(ports: StoragePorts, diskWaits: DiskWaits, wake: (names: readonly string[]) => void): void {
     const { ordered } = ports;
@@ -113,7 +124,14 @@ export class NodeStores {
     for (const text of this.lackOfDisk(store)) this.logger.log('WARN', 'STORAGE_ENGINE', text);
     this.factors[definition.id] = store.factor;
     this.byId.set(definition.id, store);
+    this.usedFactors = undefined;
     memory.add(store);
+  }
+
+  remove(store: StoreShards): void {
+    this.byId.delete(store.definition.id);
+    this.usedFactors = undefined;
+    this.memory.remove(store);
   }
 
   /** Applies a store's changed definition. After a raise of its factor, its entries belong to another group. */
@@ -121,6 +139,7 @@ export class NodeStores {
     const { positions } = this;
     const before = store.factor;
     store.redefine(definition);
+    this.usedFactors = undefined;
     if (store.factor === before) return;
     this.factors[definition.id] = store.factor;
     const raisedEpoch = definition.raises?.at(-1)?.epoch ?? 0;
@@ -138,12 +157,13 @@ export class NodeStores {
    * replication group per factor.
    */
   factorsInUse(): ReadonlySet<number> {
+    if (this.usedFactors !== undefined) return this.usedFactors;
     const factors = new Set<number>();
     for (const { factor, definition } of this.byId.values()) {
       factors.add(factor);
       if (this.isSwitching) factors.add(definition.raisingTo ?? factor);
     }
-    return factors;
+    return (this.usedFactors = factors);
   }
 
   /**

@@ -233,9 +233,13 @@ export class GroupLeadership implements ShardLog {
   /** Returns until when {@link isCertain} holds for all groups of the partition, unless this node stops by itself. */
   certainUntilMs(partition: number): number {
     const { node } = this;
-    const untilMs = (group: number): number => (this.isAlone(group) ? Infinity : node.validUntilMs[group]);
-    const groups = this.parts.stores.groupsIn(partition);
-    return Math.min(...groups.map((group) => (node.isServing(group) ? untilMs(group) : -Infinity)));
+    let untilMs = Infinity;
+    for (const factor of this.parts.stores.factorsInUse()) {
+      const group = groupOf(partition, factor);
+      if (!node.isServing(group)) return -Infinity;
+      if (!this.isAlone(group)) untilMs = Math.min(untilMs, node.validUntilMs[group]);
+    }
+    return untilMs;
   }
 
   /** Whether this node is the only owner of a group that it leads. */

@@ -124,16 +124,12 @@ function applyRole(routing: RoutingTable, self: number, partition: number, { own
  * dropped-stores.ts.
  */
 export function applyStores(table: ClusterTable, nodeStores: NodeStores): void {
-  const { byId: stores, memory } = nodeStores;
+  const stores = nodeStores.byId;
   nodeStores.isSwitching = table.switchEpoch !== undefined;
   nodeStores.raisedEpoch = lastRaise(table)?.epoch ?? 0;
   nodeStores.zones.follow(table);
   const defined = new Set(table.stores.map((store) => store.id));
-  for (const [id, store] of stores) {
-    if (defined.has(id)) continue;
-    stores.delete(id);
-    memory.remove(store);
-  }
+  for (const [id, store] of stores) if (!defined.has(id)) nodeStores.remove(store);
   for (const definition of table.stores) {
     const known = stores.get(definition.id);
     if (known === undefined) nodeStores.add(definition, table.hashSeed);
