@@ -1,14 +1,15 @@
 /**
- * The replies to a pipeline come from several nodes. Writing each part at once takes about twice the system calls, here and
- * at the client, so a busy gateway keeps the first parts until the rest has arrived. Replies never wait for commands that the
- * client sent later, because a connection that many callers share always has some in flight.
+ * The replies to a pipeline come from the gateway's own entries and from several nodes. Writing each part at once takes about
+ * twice the system calls, here and at the client, so a busy gateway keeps the first parts until the rest has arrived. Replies
+ * never wait for commands that the client sent later, because a connection that many callers share always has some in flight.
  */
 import type { Clock, Timers } from '#libs/foundation/ports';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 
-/** A gateway that has replies for fewer clients at once has time to write them. */
+/** A gateway that has new or waiting replies for fewer clients has time to write them. */
 const MIN_BUSY_CLIENTS = 8;
-const MAX_WAIT_MS = 5;
+/** A replicated write takes most of this time while all cores are in use. */
+const MAX_WAIT_MS = 20;
 /** More bytes are worth a system call of their own. */
 const MAX_WAITING_BYTES = 16 * 1024;
 
@@ -31,7 +32,7 @@ export class PartialOutputs {
       return false;
     }
     if (dueMs.has(session)) return true;
-    if (clients < MIN_BUSY_CLIENTS) return false;
+    if (clients + dueMs.size < MIN_BUSY_CLIENTS) return false;
     dueMs.set(session, this.clock.monotonicMs() + MAX_WAIT_MS);
     if (!this.isTimerSet) this.setTimer(MAX_WAIT_MS);
     return true;

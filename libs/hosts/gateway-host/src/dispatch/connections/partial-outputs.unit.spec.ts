@@ -24,14 +24,24 @@ describe('the first replies of a pipeline', () => {
     expect(written()).toEqual([':1\r\n:2\r\n']);
   });
 
-  it('wait at most 5 ms for a slow node, also if a client has left', () => {
+  it('wait at most 20 ms for a slow node, also if a client has left', () => {
     const { bench, clients, answer, written } = halfAnswered(9);
     clients.shift().close();
-    bench.time.advance(5);
+    bench.time.advance(20);
     bench.network.settle();
     expect(written()).toEqual([':1\r\n']);
     answer('second', ':2\r\n');
     expect(written()).toEqual([':2\r\n']);
+  });
+
+  it('wait if they come alone, while those of many other clients wait', () => {
+    const { bench, answer } = halfAnswered(8);
+    const late = bench.client();
+    late.call('GET third', 'GET second');
+    answer('third', ':3\r\n');
+    expect(late.socket.take()).toBe('');
+    answer('second', ':2\r\n');
+    expect(late.socket.take()).toBe(':3\r\n:2\r\n');
   });
 
   it('do not wait if there are few clients', () => {
