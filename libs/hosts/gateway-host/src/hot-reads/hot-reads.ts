@@ -7,6 +7,7 @@
  */
 import type { Request, StorageCommand } from '#libs/commands';
 import { allowsHotReads, hasSameStore, isUsed, type RoutingTable, type TableStore } from '#libs/control/cluster';
+import { PREFETCH_KEYS } from '#libs/data/engine';
 import { NO_BYTES } from '#libs/foundation/kernel';
 import { ReplyWriter } from '#libs/protocol/resp';
 import {
@@ -202,6 +203,7 @@ export class HotReads {
     joined.arrayHeader(keys.count);
     let hasAll = true;
     for (let i = 0; i < keys.count && joined.length <= MAX_JOINED_BYTES; i++) {
+      if (i % PREFETCH_KEYS === 0) this.prefetch(memory.replies, session, request, 1 + i);
       if (!this.findOne(memory, session, this.get, request, 1 + i, keys.partitions[i])) hasAll = false;
       else if (hasAll) joined.bytes(reply.buffer, reply.offset, reply.length);
     }
@@ -209,6 +211,14 @@ export class HotReads {
     reply.offset = 0;
     reply.length = joined.length;
     return hasAll && joined.length <= MAX_JOINED_BYTES;
+  }
+
+  private prefetch(replies: LeasedReplies, session: GatewaySession, request: Request, first: number): void {
+    const { protocol, storeId, database } = session;
+    const end = Math.min(request.count, first + PREFETCH_KEYS);
+    for (let i = first; i < end; i++)
+      if (replies.select(this.get.id, protocol, storeId, request, i, i + 1)) replies.expect(storeId, database);
+    replies.prefetch();
   }
 
   /** Looks up the read of the key in argument `first`. */

@@ -3,7 +3,15 @@
  * the reply. When memory is short, the store that has the most gives some up.
  */
 import type { Request } from '#libs/commands';
-import { ABSENT, beginEntryBody, type EntryRef, EntryView, StoreEngine, VALUE_TYPE } from '#libs/data/engine';
+import {
+  ABSENT,
+  beginEntryBody,
+  type EntryRef,
+  EntryView,
+  PrefetchBatch,
+  StoreEngine,
+  VALUE_TYPE,
+} from '#libs/data/engine';
 import { ALL_DATABASES, ByteWriter, viewFor } from '#libs/foundation/kernel';
 
 /** The stores share this many partitions of the engine. */
@@ -49,6 +57,8 @@ export class LeasedReplies {
   private viewed: Uint8Array | undefined = undefined;
   private readonly engine: StoreEngine;
   private readonly name = new ByteWriter(2 * MAX_READ_BYTES);
+  private readonly upcoming = new PrefetchBatch();
+  private readonly upcomingNames = new ByteWriter();
   private readonly body = new ByteWriter();
   private readonly groupBytes = new Float64Array(GROUPS);
 
@@ -78,6 +88,20 @@ export class LeasedReplies {
       name.bytes(buffer, offsets[i], lengths[i]);
     }
     return true;
+  }
+
+  /** Adds the selected read to those that {@link prefetch} loads. */
+  expect(storeId: number, database: number): void {
+    const { name, upcoming, upcomingNames } = this;
+    upcoming.add(storeId % GROUPS, database, upcomingNames.length, name.length);
+    upcomingNames.bytes(name.buffer, 0, name.length);
+  }
+
+  /** Loads the entries of the expected reads into the processor's cache together, so that their cache misses overlap. */
+  prefetch(): void {
+    this.engine.prefetch(this.upcoming, this.upcomingNames.buffer);
+    this.upcoming.clear();
+    this.upcomingNames.length = 0;
   }
 
   /** Returns a copy of the selected read's name. */

@@ -41,6 +41,15 @@ describe('a gateway answers', () => {
     heat('MGET a c');
   });
 
+  it('an MGET of more keys than are prefetched together', () => {
+    const { heat, read, writer } = shared();
+    const numbers = Array.from({ length: 70 }, (_, i) => i);
+    writer.call(...numbers.map((i) => `SET many${i} ${i}`));
+    const mget = `MGET ${numbers.map((i) => `many${i}`).join(' ')}`;
+    heat(mget);
+    expect(read(mget)).toEqual({ reply: `*70\r\n${numbers.map((i) => bulk(i)).join('')}`, hits: 1 });
+  });
+
   it('without a message to a node', () => {
     const { cluster, read } = withKey();
     cluster.network.published.length = 0;
