@@ -51,8 +51,6 @@ export interface ClientSession {
   readonly isReadPaused: boolean;
   /** True after MONITOR. */
   readonly isMonitor: boolean;
-  /** True for the requests with which the REST API observes the cluster. */
-  readonly isObserver?: boolean;
   /** The client's blocking command, if it has one in progress. */
   readonly wait?: ClientWait | undefined;
   name: string;

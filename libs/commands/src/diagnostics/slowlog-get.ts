@@ -28,7 +28,7 @@ export const slowlogGet = defineGatewayCommand({
 const DEFAULT_COUNT = 10;
 
 function run(context: GatewayContext<'diagnostics'>): void {
-  const { reply, request, session } = context;
+  const { reply, request } = context;
   const asksForDetails = request.count === 4 && argumentIs(request, 3, 'withdetails');
   if (request.count > 3 && !asksForDetails) {
     const name = quotedText(request, 1);
@@ -38,7 +38,7 @@ function run(context: GatewayContext<'diagnostics'>): void {
   if (count === undefined || count < -1) return reply.error('ERR count should be greater than or equal to -1');
   context.proceed('server', function* () {
     const entries = yield* context.services.diagnostics.slowLog(count < 0 ? Infinity : count);
-    return (reply) => writeEntries(reply, entries, asksForDetails || session.isObserver === true);
+    return (reply) => writeEntries(reply, entries, asksForDetails);
   });
 }
 

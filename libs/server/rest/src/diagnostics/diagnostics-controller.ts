@@ -30,7 +30,7 @@ export class DiagnosticsController {
   @Get('slowlog')
   async slowLog(@Req() request: RestRequest): Promise<SlowLogReply> {
     const { count = String(DEFAULT_SLOW_LOG_ENTRIES) } = validated(SlowLogQuery, request.query);
-    const entries = await this.commands.observe(request, ['SLOWLOG', 'GET', count]);
+    const entries = await this.commands.observe(request, ['SLOWLOG', 'GET', count, 'WITHDETAILS']);
     return { entries: entries.map(slowRequestReply), trace_url: this.options.traceUrl || null };
   }
 
