@@ -3,11 +3,19 @@
  * compaction. Its key is its first argument. A handler asks for follow-ups only in a transaction, by replying with a push:
  * the commands, and then its own reply. The runner of the transaction executes them, and forwards that reply.
  */
-import { encodeCommand, ReplyReader, type ReplyWriter } from '#libs/protocol/resp';
+import { textOf } from '#libs/protocol/rdb';
+import { decodeReply, encodeCommand, ReplyReader, type ReplyWriter } from '#libs/protocol/resp';
+import type { CommandItem } from '#libs/protocol/wire';
 import type { Words } from '../blocking/blocking-form.js';
 import { isErrorReply, type SpanningContext, type Step, type Steps } from './cross-partition-form.js';
 
 const PUSH = 0x3e;
+
+interface FollowUp {
+  /** The command that has asked for it. */
+  readonly item: CommandItem;
+  readonly words: readonly Uint8Array[];
+}
 
 export interface FollowUpContext extends Pick<SpanningContext, 'partitionOf'> {
   /** Receives the error reply of a follow-up. The transaction must then be aborted. */
@@ -25,38 +33,65 @@ export function hasFollowUps(reply: Uint8Array | undefined, offset = 0): boolean
   return reply?.[offset] === PUSH;
 }
 
-/** Runs the follow-ups of each group of steps before the next group. */
+/** Runs the steps, and then their follow-ups. */
 export function* withFollowUps<Result>(steps: Steps<Result>, context: FollowUpContext): Steps<Result> {
+  const asked: FollowUp[] = [];
   let next = steps.next([]);
-  while (next.done !== true) next = steps.next(yield* followUp(next.value, yield next.value, context));
+  while (next.done !== true) next = steps.next(takeFollowUps(next.value, yield next.value, asked));
+  yield* runFollowUps(asked, context);
   return next.value;
 }
 
-/** Runs the follow-ups in the replies of steps, and returns the steps' own replies. */
-export function* followUp(
+/** Runs the follow-ups in the reply of a command that has run already, and returns its own reply. */
+export function* followUp(item: CommandItem, reply: Uint8Array, context: FollowUpContext): Steps {
+  const asked: FollowUp[] = [];
+  const [own] = takeFollowUps([{ item }], [reply], asked);
+  yield* runFollowUps(asked, context);
+  return own;
+}
+
+/** Adds the follow-ups in the replies of steps to `asked`, and returns the steps' own replies. */
+function takeFollowUps(
   steps: readonly Pick<Step, 'item'>[],
   replies: readonly Uint8Array[],
-  context: FollowUpContext,
-): Steps<readonly Uint8Array[]> {
+  asked: FollowUp[],
+): readonly Uint8Array[] {
   if (!replies.some((reply) => hasFollowUps(reply))) return replies;
-  const further: Step[] = [];
-  const own = replies.map((reply, nth) => {
+  return replies.map((reply, nth) => {
     const { item } = steps[nth];
     if (!hasFollowUps(reply) || item.kind !== 'command') return reply;
-    const { database, change } = item;
     const commands = elementsOf(reply);
-    for (const command of commands.slice(0, -1)) {
-      const key = new ReplyReader();
-      const [, bulk] = elementsOf(command);
-      key.open(bulk, 0, bulk.length);
-      const partition = context.partitionOf(bulk, key.contentOffset, key.contentLength);
-      further.push({ partition, item: { kind: 'command', database, isResp3: false, command, change } });
-    }
+    // With an empty list of imports, a command repeats what it has done on another partition, as in `renameAcross`.
+    for (const command of item.imports?.length === 0 ? [] : commands.slice(0, -1))
+      asked.push({ item, words: decodeReply(command) as Uint8Array[] });
     return commands.at(-1)!;
   });
-  const error = (yield* followUp(further, yield further, context)).find(isErrorReply);
+}
+
+function* runFollowUps(asked: readonly FollowUp[], context: FollowUpContext): Steps<void> {
+  if (asked.length === 0) return;
+  // Both ends of a rule may have been renamed, so each follow-up goes to the last name of its key.
+  const names = new Map<string, Uint8Array>();
+  for (const { item, words } of asked.toReversed()) {
+    const [, , task, from, to] = words;
+    if (textOf(task) !== 'relink' || to === undefined) continue;
+    names.set(`${item.database} ${textOf(from)}`, names.get(`${item.database} ${textOf(to)}`) ?? to);
+  }
+  const steps = asked.map(({ item: { database, change }, words }): Step => {
+    const key = names.get(`${database} ${textOf(words[1])}`) ?? words[1];
+    const item = {
+      kind: 'command',
+      database,
+      isResp3: false,
+      command: encodeCommand(words.with(1, key)),
+      change,
+    } as const;
+    return { partition: context.partitionOf(key, 0, key.length), item };
+  });
+  const further: FollowUp[] = [];
+  const error = takeFollowUps(steps, yield steps, further).find(isErrorReply);
   if (error !== undefined) context.onFailure(error);
-  return own;
+  yield* runFollowUps(further, context);
 }
 
 export function elementsOf(reply: Uint8Array): Uint8Array[] {

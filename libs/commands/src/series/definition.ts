@@ -85,10 +85,12 @@ export class Settings {
     return this.source === undefined ? this.rules.map(({ destination }) => destination) : [this.source];
   }
 
-  /** Removes the links to the keys that the function accepts. */
-  unlink(isRemoved: (key: string) => boolean): void {
+  /** Removes the links to the keys that the function accepts. Returns whether there were any. */
+  unlink(isRemoved: (key: string) => boolean): boolean {
+    const hasAny = this.partners.some(isRemoved);
     if (this.source !== undefined && isRemoved(this.source)) this.source = undefined;
     this.rules = this.rules.filter(({ destination }) => !isRemoved(destination));
+    return hasAny;
   }
 
   private readLinks(bytes: Uint8Array): void {

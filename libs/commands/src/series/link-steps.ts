@@ -17,7 +17,7 @@ export function readStep(request: SpanningRequest, key: string, ...words: (strin
   return request.otherStep(latin1Bytes(key), ['HC.TSREAD', latin1Bytes(key), ...words]);
 }
 
-function* readSeries(request: SpanningRequest, keys: readonly string[]): Steps<(LinkedSeries | RespError)[]> {
+export function* readSeries(request: SpanningRequest, keys: readonly string[]): Steps<(LinkedSeries | RespError)[]> {
   const replies = keys.length === 0 ? [] : yield keys.map((key) => readStep(request, key, 'settings'));
   return replies.map((reply, nth) => {
     const answer = decodeReply(reply);

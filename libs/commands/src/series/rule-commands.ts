@@ -1,16 +1,19 @@
 /** The commands that create and delete compaction rules. They always run as forms, because they check other keys' links. */
 import { latin1Bytes } from '#libs/foundation/kernel';
+import { textOf } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
 import { isErrorReply, type SpanningRequest, type Steps } from '../cross-partition/cross-partition-form.js';
 import { argumentsOf } from '../module-types/row-arguments.js';
 import { WHOLE_CONNECTION } from '../table/command-order.js';
 import { TWO_KEYS } from '../table/command-row.js';
 import { MAX_RULES } from './definition.js';
-import { type LinkedSeries, readLinked } from './link-steps.js';
+import { type LinkedSeries, readLinked, readSeries } from './link-steps.js';
 import { parseBuckets } from './parse-query.js';
 import { defineSeriesCommand, WRITES_KEY } from './series-command.js';
-import { tsdbError } from './series-type.js';
+import { SeriesError, tsdbError } from './series-type.js';
 import { WordReader } from './word-reader.js';
 
+const NO_RULE = 'ERR TSDB: compaction rule does not exist';
 const KEYS = argumentsOf('key', 'sourceKey', 'destKey');
 const CHANGES_RULE = {
   ...WRITES_KEY,
@@ -51,7 +54,7 @@ export const tsCreaterule = defineSeriesCommand({
     const rule = { destination: target.key, aggregator, bucketMs, alignment, skippedTime: source.lastTime };
     source.settings.rules = [...source.settings.rules, rule];
     target.settings.source = source.key;
-    return yield* storeLinks(request, source, target);
+    return yield* storeLinks(request, [source, target]);
   },
 });
 
@@ -62,18 +65,23 @@ export const tsDeleterule = defineSeriesCommand({
   summary: 'Removes a compaction rule. The destination keeps its samples.',
   arguments: KEYS,
   *crossPartition(request) {
-    const [source, target] = [yield* readLinked(request, 1), yield* readLinked(request, 2)];
-    if (target.settings.source !== source.key) throw tsdbError('compaction rule does not exist');
-    source.settings.unlink((key) => key === target.key);
-    target.settings.source = undefined;
-    return yield* storeLinks(request, source, target);
+    // One end is enough, because UNDO of the other key's removal would resume the rule.
+    const keys = request.words.slice(1).map(textOf);
+    const ends = yield* readSeries(request, keys);
+    const linked = ends.map((end, nth) => {
+      if (end instanceof RespError || (end.settings.source === undefined) !== (nth === 0)) return undefined;
+      return end.settings.unlink((key) => key === keys[1 - nth]) ? end : undefined;
+    });
+    if (linked.some((end) => end !== undefined)) return yield* storeLinks(request, linked);
+    throw new SeriesError(ends.find((end) => end instanceof RespError)?.message ?? NO_RULE);
   },
 });
 
-function* storeLinks(request: SpanningRequest, source: LinkedSeries, target: LinkedSeries): Steps {
-  const replies = yield [source, target].map(({ key, settings }, nth) => {
+function* storeLinks(request: SpanningRequest, ends: readonly (LinkedSeries | undefined)[]): Steps {
+  const replies = yield ends.flatMap((end, nth) => {
+    if (end === undefined) return [];
     const event = `${request.command.name}:${nth === 0 ? 'src' : 'dest'}`;
-    return request.step(1 + nth, ['HC.TSWRITE', latin1Bytes(key), 'settings', settings.toBytes(), event]);
+    return request.step(1 + nth, ['HC.TSWRITE', latin1Bytes(end.key), 'settings', end.settings.toBytes(), event]);
   });
   return replies.find(isErrorReply) ?? replies[0];
 }

@@ -90,10 +90,10 @@ export const hcTswrite = defineSeriesCommand({
     if (task === 'settings' && settings !== undefined && request.count === 5) return replaceSettings(context);
     if (task !== 'compact' && task !== 'relink') return fail(context, 'SYNTAX');
     const partner = textAt(request, 3);
-    if (task === 'relink' && settings?.partners.includes(partner) === true) return relink(context, partner);
+    if (task === 'relink' && settings !== undefined) return relink(context, partner);
     if (task === 'compact' && settings?.source === partner) return compact(context);
-    // The destination has been removed or replaced, which ends its rule.
-    if (task === 'compact')
+    // The destination has been removed or replaced. Its source forgets the rule, unless UNDO can bring it back.
+    if (task === 'compact' && !keyspace.hasHistory())
       beginFollowUps(reply, [['HC.TSWRITE', argumentBytes(request, 3), 'relink', argumentBytes(request, 1)]]);
     reply.ok();
   },
@@ -109,11 +109,15 @@ function replaceSettings(context: StorageContext): Outcome | void {
   return storeSettings(context, mutation);
 }
 
-/** Gives a partner its new name, or removes the link if there is none. */
+/**
+ * Gives a partner its new name, or removes the link if there is none. A link to that name belongs to an earlier key. It is
+ * removed even if the renamed series is no partner, because that series would otherwise complete it.
+ */
 function relink(context: StorageContext, partner: string): void {
-  const { keyspace, request } = context;
+  const { keyspace, reply, request } = context;
   const { settings } = series;
   const name = request.count > 4 ? textAt(request, 4) : undefined;
+  if (!settings.partners.some((key) => key === partner || key === name)) return reply.ok();
   settings.unlink((key) => key === (name ?? partner));
   if (name !== undefined) {
     if (settings.source === partner) settings.source = name;

@@ -268,11 +268,97 @@ describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
     }
   });
 
-  it('undoes a sample together with its bucket', () => {
-    rig.run(...RULE, 'TS.ADD a 1 1');
+  /** Returns a time between the earlier and the later commands. */
+  function pause(): number {
     rig.cluster.advance(2_000);
     const time = Math.floor(rig.cluster.network.time.wallMs());
     rig.cluster.advance(2_000);
+    return time;
+  }
+
+  /** Returns a client that has no rights on the other end of the rule from a to b. */
+  function ownerOf(key: string): Rig['run'] {
+    rig.run(`ACL SETUSER owner reset on nopass ~${key} ~*old +@all`);
+    rig.cluster.advance(500);
+    const { run } = rig.connectClient();
+    run('AUTH owner x');
+    return run;
+  }
+
+  /** Whether a sample of a reaches b, in the open and in the closed bucket. */
+  const reachesB = (): boolean[] =>
+    rig
+      .run('TS.ADD a 100 7', 'TS.RANGE b 100 + LATEST', 'TS.ADD a 110 1', 'TS.RANGE b 100 +')
+      .filter((_, i) => i % 2 === 1)
+      .map((rows) => rows.length > 0);
+
+  describe.each([
+    ['a', 'b'],
+    ['b', 'a'],
+  ])('a user with rights on %s but not on %s', (own, other) => {
+    it.each([
+      ['RENAME', 'old', ['RENAME @ #']],
+      ['RENAME in one partition', `{${own}}old`, ['RENAME @ #']],
+      ['RENAMENX', 'old', ['DEL #', 'RENAMENX @ #']],
+      ['RENAME in a transaction', 'old', ['MULTI', 'RENAME @ #', 'EXEC']],
+      ['RENAME in a script', 'old', ["EVAL return(redis.call('RENAME',KEYS[1],KEYS[2])) 2 @ #"]],
+      ['COPY', 'old', ['COPY @ # REPLACE']],
+      ['MOVE', 'old', ['DEL #', 'MOVE @ 1', 'SELECT 1', 'RENAME @ #', 'MOVE # 0']],
+    ])('joins no rule by %s of a series that was linked to an earlier key of that name', (_, old, lines) => {
+      const [source, destination] = own === 'a' ? [old, other] : [other, old];
+      rig.run(`TS.CREATE ${old}`, `TS.CREATE ${other}`, `TS.CREATERULE ${source} ${destination} AGGREGATION sum 10`);
+      expect(last(`DEL ${other}`, ...RULE)).toBe('OK');
+      const replies = ownerOf(own)(...lines.map((line) => line.replace('@', old).replace('#', own)));
+      expect([replies.join(), last(`EXISTS ${old}`)]).toEqual([
+        expect.not.stringContaining('-'),
+        Number(lines[0].startsWith('COPY')),
+      ]);
+      expect(reachesB()).toEqual([false, false]);
+    });
+
+    it.each([
+      ['both keys exist', []],
+      ['its key is removed', [`DEL ${own}`]],
+    ])('undoes no TS.DELETERULE that ran while %s', (_, before) => {
+      rig.run(...RULE);
+      const time = pause();
+      expect(last(...before, 'TS.DELETERULE a b')).toBe('OK');
+      const run = ownerOf(own);
+      expect(run(`UNDO FROM ${time} MATCH *`)[0]).toMatch(/^-NOPERM/);
+      run(`UNDO FROM ${time} MATCH ${own} FORCE`, `UNDO FROM ${time} MATCH ${own} KEY-BY-KEY FORCE`);
+      expect([last(`EXISTS ${own}`), ...reachesB()]).toEqual([1, false, false]);
+    });
+
+    it('gets its removed key back with the rule that the other key still has', () => {
+      rig.run(...RULE, 'TS.ADD a 1 1');
+      const time = pause();
+      rig.run(`DEL ${own}`, 'TS.MADD a 11 1 a 21 1');
+      ownerOf(own)(`UNDO FROM ${time} MATCH ${own}`);
+      expect(reachesB()).toEqual([true, true]);
+    });
+  });
+
+  it.each([
+    ['a script', ["EVAL redis.call('RENAME','b','x');redis.call('RENAME','x','b') 2 b x"]],
+    ['a transaction', ['MULTI', 'RENAME a x', 'RENAME b y', 'EXEC', 'RENAME x a', 'RENAME y b']],
+    ['a chain', ['MULTI', 'RENAME a {a}x', 'RENAME {a}x {a}z', 'RENAME b y', 'EXEC', 'RENAME {a}z a', 'RENAME y b']],
+    ['a pipeline', ['MSET x 1 y 1 z 1', 'RENAME a x', 'RENAME b y', 'RENAME x a', 'RENAME y b']],
+  ])('keeps a rule through the renames of %s', (_, lines) => {
+    rig.run(...RULE, ...lines);
+    expect(reachesB()).toEqual([true, true]);
+  });
+
+  if (mode === 'standalone') {
+    it('joins no rule by SWAPDB, which moves both ends', () => {
+      rig.run(...RULE, 'DEL a', 'SELECT 1', ...RULE, 'DEL b', 'SELECT 0');
+      expect(rig.run('SWAPDB 0 1', 'EXISTS a', 'EXISTS b', 'TS.CREATE b')).toEqual(['OK', 1, 0, 'OK']);
+      expect(reachesB()).toEqual([false, false]);
+    });
+  }
+
+  it('undoes a sample together with its bucket', () => {
+    rig.run(...RULE, 'TS.ADD a 1 1');
+    const time = pause();
     rig.run('TS.ADD a 10 2');
     rig.cluster.advance(500);
     rig.run(`UNDO FROM ${time} MATCH *`);
@@ -358,6 +444,11 @@ describe('costs', () => {
     );
     expect(inside.logBytes - set.logBytes).toBeLessThan(3 * 150);
     expect([inside.roundTrips, closing.roundTrips > set.roundTrips]).toEqual([set.roundTrips, true]);
+  });
+
+  it('a store without a history stops paying for a removed destination', () => {
+    rig.run('FLUSHALL', ...RULE, 'DEL b', 'TS.ADD a 1 1', 'TS.ADD a 11 1');
+    expect(rig.measure('TS.ADD a 21 1').roundTrips).toBe(rig.measure('SET k v').roundTrips);
   });
 
   it('a query by labels visits only the matching series', () => {

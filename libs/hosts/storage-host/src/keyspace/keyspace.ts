@@ -217,6 +217,10 @@ export class StorageKeyspace implements Keyspace {
     return this.scope.store.hasCompleteFeed;
   }
 
+  hasHistory(): boolean {
+    return this.scope.store.definition.historyMs > 0;
+  }
+
   logPositionOf(keyIndex: number): ReturnType<Keyspace['logPositionOf']> {
     const { store } = this.scope;
     const partition = this.scope.partitionOf(keyIndex);

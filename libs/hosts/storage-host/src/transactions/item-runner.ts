@@ -452,11 +452,8 @@ export class ItemRunner implements ScriptEnvironment {
     let failure: Interruption | undefined;
     const onFailure = (error: Uint8Array): void =>
       void (failure ??= { kind: 'error', text: latin1Text(error, 1, error.length - 3) });
-    function* steps(): Steps {
-      const item = { kind: 'command', database, isResp3: false, command: NO_BYTES } as const;
-      return (yield* followUp([{ item }], [asked], { partitionOf: store.partitionOf.bind(store), onFailure }))[0];
-    }
-    return this.runSteps(steps()) ?? failure;
+    const item = { kind: 'command', database, isResp3: false, command: NO_BYTES } as const;
+    return this.runSteps(followUp(item, asked, { partitionOf: store.partitionOf.bind(store), onFailure })) ?? failure;
   }
 
   /** Runs steps that a gateway would send to their partitions, and writes their result. */
