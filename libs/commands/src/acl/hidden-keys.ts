@@ -1,6 +1,6 @@
 /** Removes the keys that a user may not read from the replies of KEYS and SCAN, and finishes those that list series. */
 import { ReplyReader, ReplyWriter } from '#libs/protocol/resp';
-import { finishKeys, finishSeries } from '../series/query-parts.js';
+import { finishSeries } from '../series/query-parts.js';
 import type { CommandRow } from '../table/command-row.js';
 import type { Permissions } from './permissions.js';
 
@@ -10,7 +10,7 @@ type Listing = NonNullable<CommandRow['listsKeys']>;
 
 /** Whether the storage nodes' reply can go to the client as it is. */
 export function isListingFinal(listing: Listing, permissions: Permissions | undefined, store: string): boolean {
-  return (listing === 'array' || listing === 'page') && permissions?.showsAllKeys(store) !== false;
+  return listing !== 'series' && permissions?.showsAllKeys(store) !== false;
 }
 
 export function withoutHiddenKeys(
@@ -24,7 +24,6 @@ export function withoutHiddenKeys(
   const list = new ReplyReader();
   if (!list.open(reply, 0, reply.length) || list.isError) return reply;
   if (listing === 'series') return finishSeries(reply, (key) => shows(key));
-  if (listing === 'series-keys') return finishKeys(reply, (key) => shows(key));
   const writer = new ReplyWriter();
   if (listing === 'page') {
     // The array header and the cursor stay as they are, and the second element is the list.

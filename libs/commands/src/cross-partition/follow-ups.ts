@@ -12,8 +12,7 @@ import { isErrorReply, type SpanningContext, type Step, type Steps } from './cro
 const PUSH = 0x3e;
 
 interface FollowUp {
-  /** The command that has asked for it. */
-  readonly item: CommandItem;
+  readonly item: Omit<CommandItem, 'command'>;
   readonly words: readonly Uint8Array[];
 }
 
@@ -37,7 +36,10 @@ export function hasFollowUps(reply: Uint8Array | undefined, offset = 0): boolean
 export function* withFollowUps<Result>(steps: Steps<Result>, context: FollowUpContext): Steps<Result> {
   const asked: FollowUp[] = [];
   let next = steps.next([]);
-  while (next.done !== true) next = steps.next(takeFollowUps(next.value, yield next.value, asked));
+  while (next.done !== true) {
+    const group = next.value;
+    next = steps.next((yield group).map((reply, nth) => takeFollowUps(group[nth].item, reply, asked)));
+  }
   yield* runFollowUps(asked, context);
   return next.value;
 }
@@ -45,27 +47,20 @@ export function* withFollowUps<Result>(steps: Steps<Result>, context: FollowUpCo
 /** Runs the follow-ups in the reply of a command that has run already, and returns its own reply. */
 export function* followUp(item: CommandItem, reply: Uint8Array, context: FollowUpContext): Steps {
   const asked: FollowUp[] = [];
-  const [own] = takeFollowUps([{ item }], [reply], asked);
+  const own = takeFollowUps(item, reply, asked);
   yield* runFollowUps(asked, context);
   return own;
 }
 
-/** Adds the follow-ups in the replies of steps to `asked`, and returns the steps' own replies. */
-function takeFollowUps(
-  steps: readonly Pick<Step, 'item'>[],
-  replies: readonly Uint8Array[],
-  asked: FollowUp[],
-): readonly Uint8Array[] {
-  if (!replies.some((reply) => hasFollowUps(reply))) return replies;
-  return replies.map((reply, nth) => {
-    const { item } = steps[nth];
-    if (!hasFollowUps(reply) || item.kind !== 'command') return reply;
-    const commands = elementsOf(reply);
-    // With an empty list of imports, a command repeats what it has done on another partition, as in `renameAcross`.
-    for (const command of item.imports?.length === 0 ? [] : commands.slice(0, -1))
-      asked.push({ item, words: decodeReply(command) as Uint8Array[] });
-    return commands.at(-1)!;
-  });
+/** Adds the follow-ups in a reply to `asked`, and returns the command's own reply. */
+function takeFollowUps(item: Step['item'], reply: Uint8Array, asked: FollowUp[]): Uint8Array {
+  if (!hasFollowUps(reply) || item.kind !== 'command') return reply;
+  const { kind, database, change, imports } = item;
+  const commands = elementsOf(reply);
+  // With an empty list of imports, a command repeats what it has done on another partition, as in `renameAcross`.
+  for (const command of imports?.length === 0 ? [] : commands.slice(0, -1))
+    asked.push({ item: { kind, database, change, isResp3: false }, words: decodeReply(command) as Uint8Array[] });
+  return commands.at(-1)!;
 }
 
 function* runFollowUps(asked: readonly FollowUp[], context: FollowUpContext): Steps<void> {
@@ -77,19 +72,13 @@ function* runFollowUps(asked: readonly FollowUp[], context: FollowUpContext): St
     if (textOf(task) !== 'relink' || to === undefined) continue;
     names.set(`${item.database} ${textOf(from)}`, names.get(`${item.database} ${textOf(to)}`) ?? to);
   }
-  const steps = asked.map(({ item: { database, change }, words }): Step => {
-    const key = names.get(`${database} ${textOf(words[1])}`) ?? words[1];
-    const item = {
-      kind: 'command',
-      database,
-      isResp3: false,
-      command: encodeCommand(words.with(1, key)),
-      change,
-    } as const;
-    return { partition: context.partitionOf(key, 0, key.length), item };
+  const steps = asked.map(({ item, words }): Step => {
+    const key = names.get(`${item.database} ${textOf(words[1])}`) ?? words[1];
+    const command = encodeCommand(words.with(1, key));
+    return { partition: context.partitionOf(key, 0, key.length), item: { ...item, command } };
   });
   const further: FollowUp[] = [];
-  const error = takeFollowUps(steps, yield steps, further).find(isErrorReply);
+  const error = (yield steps).map((reply, nth) => takeFollowUps(steps[nth].item, reply, further)).find(isErrorReply);
   if (error !== undefined) context.onFailure(error);
   yield* runFollowUps(further, context);
 }

@@ -10,7 +10,6 @@ import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { storingIn } from '../cross-partition/import-keys.js';
 import { dropLinks } from '../series/follow-rename.js';
-import { SERIES_TYPE } from '../series/series-type.js';
 
 /** COPY source destination [DB n] [REPLACE]: 1 if the key was copied. The expiry is copied too. */
 export const copy = defineStorageCommand({
@@ -62,8 +61,8 @@ function execute(context: StorageContext): Outcome {
   const ref = keyspace.lookup(1);
   if (ref === ABSENT || (taken && !replace)) reply.integer(0);
   else {
-    const isSeries = keyspace.view(ref).type === SERIES_TYPE;
-    if (keyspace.copy(1, ref, 2, database) && (!isSeries || dropLinks(keyspace, 2, database))) reply.integer(1);
+    const { type } = keyspace.view(ref);
+    if (keyspace.copy(1, ref, 2, database) && dropLinks(keyspace, type, 2, database)) reply.integer(1);
   }
   return 'done';
 }

@@ -2,7 +2,6 @@ import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments
 import { failWith } from '../context/replies.js';
 import { ABSENT, type StorageContext } from '../context/storage-context.js';
 import { dropLinks } from '../series/follow-rename.js';
-import { SERIES_TYPE } from '../series/series-type.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -39,8 +38,8 @@ function execute(context: StorageContext): Outcome {
   const ref = keyspace.lookupForWrite(1);
   if (ref === ABSENT || isTaken) reply.integer(0);
   else {
-    const isSeries = keyspace.view(ref).type === SERIES_TYPE;
-    if (keyspace.move(1, ref, 1, database) && (!isSeries || dropLinks(keyspace, 1, database))) reply.integer(1);
+    const { type } = keyspace.view(ref);
+    if (keyspace.move(1, ref, 1, database) && dropLinks(keyspace, type, 1, database)) reply.integer(1);
   }
   return 'done';
 }

@@ -1,15 +1,11 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { type ReplyData, writeData } from '../context/reply-data.js';
 
-/** A number is an integer, a text is a simple string, and a function writes any other reply. */
-export type Fields = Record<string, number | string | (() => void)>;
-
-/** Replies to an INFO command of a series or a sketch. */
-export function writeFields(reply: ReplyWriter, fields: Fields): void {
+/** Replies to an INFO command of a series or a sketch. Its names and texts are simple strings. */
+export function writeFields(reply: ReplyWriter, fields: Record<string, ReplyData>): void {
   reply.mapHeader(Object.keys(fields).length);
-  for (const [name, value] of Object.entries(fields)) {
-    reply.simple(name);
-    if (typeof value === 'function') value();
-    else if (typeof value === 'string') reply.simple(value);
-    else reply.integer(value);
+  for (const item of Object.entries(fields).flat()) {
+    if (typeof item === 'string') reply.simple(item);
+    else writeData(reply, item);
   }
 }

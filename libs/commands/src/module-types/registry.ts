@@ -3,9 +3,14 @@ import type { ModuleFormat } from '#libs/protocol/rdb';
 import { BLOOM_MODULE } from '../bloom/index.js';
 import { JSON_MODULE } from '../json/index.js';
 import { SERIES_MODULE } from '../series/index.js';
-import { SKETCH_MODULES } from '../sketches/index.js';
+import { COUNT_MIN_MODULE } from '../sketches/count-min/index.js';
+import { CUCKOO_MODULE } from '../sketches/cuckoo/index.js';
+import { DIGEST_MODULE } from '../sketches/t-digest/index.js';
+import { TOP_K_MODULE } from '../sketches/top-k/index.js';
 import { ACL_CATEGORIES } from '../table/command-row.js';
 import type { ModuleType } from './module-type.js';
+
+const SKETCH_MODULES = [CUCKOO_MODULE, COUNT_MIN_MODULE, TOP_K_MODULE, DIGEST_MODULE];
 
 /**
  * | type         | number | command ids  |

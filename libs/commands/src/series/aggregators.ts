@@ -72,20 +72,14 @@ export class Bucket {
   /** Adds the samples from index `start` up or down to `end`, which is excluded. */
   add({ times, values }: Samples, start: number, end: number): void {
     const step = start < end ? 1 : -1;
-    let { sum, count } = this;
-    // The details have a loop of their own, because a call would keep the sum out of a register.
-    if (this.isDetailed) {
-      for (let i = start, nth = count; i !== end; i += step)
-        if (!Number.isNaN(values[i])) this.addDetails(times[i], values[i], ++nth);
+    // Only a run with NaN, or an aggregator that needs more than the sum, takes the samples one by one.
+    let sum = this.isDetailed ? Number.NaN : +this.sum;
+    for (let i = start; i !== end; i += step) sum += values[i];
+    if (Number.isNaN(sum)) for (let i = start; i !== end; i += step) this.addSample(times[i], values[i]);
+    else {
+      this.sum = sum;
+      this.count += step * (end - start);
     }
-    for (let i = start; i !== end; i += step) {
-      if (Number.isNaN(values[i])) continue;
-      sum += values[i];
-      count++;
-    }
-    this.nanCount += Math.abs(end - start) - (count - this.count);
-    this.sum = sum;
-    this.count = count;
   }
 
   /** Whether the bucket has a sample that the aggregator counts. */
@@ -129,7 +123,10 @@ export class Bucket {
     return width === 0 ? last : area / width;
   }
 
-  private addDetails(time: number, value: number, count: number): void {
+  addSample(time: number, value: number): void {
+    if (Number.isNaN(value)) return void this.nanCount++;
+    const count = ++this.count;
+    this.sum += value;
     const distance = value - this.mean;
     this.mean += distance / count;
     this.squares += distance * (value - this.mean);

@@ -49,6 +49,7 @@ export class Samples {
 
   /** The number of samples before a time. */
   countBelow(time: number): number {
+    if (this.count > 0 && this.times[this.count - 1] < time) return this.count;
     let low = 0;
     for (let high = this.count; low < high;) {
       const middle = (low + high) >>> 1;
@@ -107,69 +108,47 @@ export class ChunkEncoder {
   }
 }
 
-class ChunkDecoder {
-  private at = 0;
-  private time = 0;
-  private interval = 0;
-  /** The last value is their quotient. One without a short decimal form has the power 1. */
-  private digits = 0;
-  private power = 1;
+/** Where the decoder continues after a tag. */
+let position = 0;
 
-  /** Appends the samples of a chunk. Damaged bytes give wrong samples, but never more than one for each byte. */
-  read(buffer: Uint8Array, offset: number, length: number, firstTime: number, out: Samples): void {
-    out.reserve(length);
-    this.at = offset;
-    this.time = firstTime;
-    this.interval = this.digits = 0;
-    this.power = 1;
-    for (const end = offset + length; this.at < end;) {
-      if (buffer[this.at] < CHANGE) this.readRegular(buffer, end, out);
-      else this.readTagged(buffer, end, out);
+/**
+ * Appends the samples of a chunk. Damaged bytes give wrong samples, but never more than one for each byte. Each unary plus
+ * tells V8 that a variable holds only numbers. Otherwise it would allocate one for each sample.
+ */
+export function decodeChunk(buffer: Uint8Array, offset: number, length: number, firstTime: number, out: Samples): void {
+  out.reserve(length);
+  const { times, values } = out;
+  let { count } = out;
+  let time = +firstTime;
+  let interval = 0;
+  // The last value is their quotient. One without a short decimal form has the power 1.
+  let digits = 0;
+  let power = 1;
+  for (let at = offset, end = offset + length; at < end; count++) {
+    const tag = buffer[at++];
+    if (tag < CHANGE) digits -= NEGATED_CHANGES[tag];
+    else {
+      position = at;
+      if ((tag & 1) === 1) interval = +readVarint(buffer, end);
+      if (tag >= DIGITS) power = tag >= RAW ? 1 : +POWERS[buffer[position++]];
+      if (tag >= RAW) digits = +readFloat(buffer, position);
+      else digits = (tag >= DIGITS ? 0 : digits) - negatedZigzag(readVarint(buffer, end));
+      at = position + (tag >= RAW ? 8 : 0);
     }
+    times[count] = time += interval;
+    values[count] = digits / power;
   }
-
-  /** Reads a run of one-byte samples. The loop calls nothing, so that its numbers stay in registers. */
-  private readRegular(buffer: Uint8Array, end: number, out: Samples): void {
-    const { times, values } = out;
-    const { interval, power } = this;
-    let { at, time, digits } = this;
-    let { count } = out;
-    for (; at < end && buffer[at] < CHANGE; at++, count++) {
-      times[count] = time += interval;
-      values[count] = (digits -= NEGATED_CHANGES[buffer[at]]) / power;
-    }
-    this.at = at;
-    this.time = time;
-    this.digits = digits;
-    out.count = count;
-  }
-
-  private readTagged(buffer: Uint8Array, end: number, out: Samples): void {
-    const tag = buffer[this.at++];
-    if ((tag & 1) === 1) this.interval = this.readVarint(buffer, end);
-    if (tag >= RAW) {
-      this.digits = readFloat(buffer, this.at);
-      this.power = 1;
-      this.at += 8;
-    } else {
-      if (tag >= DIGITS) this.power = POWERS[buffer[this.at++]];
-      this.digits = (tag >= DIGITS ? 0 : this.digits) - negatedZigzag(this.readVarint(buffer, end));
-    }
-    out.times[out.count] = this.time += this.interval;
-    out.values[out.count++] = this.digits / this.power;
-  }
-
-  private readVarint(buffer: Uint8Array, end: number): number {
-    let number = 0;
-    for (let unit = 1; this.at < end; unit *= 0x80) {
-      number += (buffer[this.at] & 0x7f) * unit;
-      if (buffer[this.at++] < 0x80) break;
-    }
-    return number;
-  }
+  out.count = count;
 }
 
-export const decoder = new ChunkDecoder();
+function readVarint(buffer: Uint8Array, end: number): number {
+  let number = 0;
+  for (let unit = 1; position < end; unit *= 0x80) {
+    number += (buffer[position] & 0x7f) * unit;
+    if (buffer[position++] < 0x80) break;
+  }
+  return number;
+}
 
 export function writeFloat(out: ByteWriter, value: number): void {
   out.reserve(8);

@@ -9,10 +9,9 @@ import type { Mutation } from '../context/collections.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { bucketStart } from './aggregators.js';
 import type { Rule } from './definition.js';
-import { readRange } from './read-range.js';
-import { SampleCursor } from './sample-cursor.js';
-import { valueText } from './series-command.js';
-import { SERIES_TYPE } from './series-type.js';
+import { readRange, type Rows } from './read-range.js';
+import { cursor } from './sample-cursor.js';
+import { openExisting, valueText } from './series-command.js';
 import { series } from './series.js';
 
 /** A period in which samples were added, replaced or removed. */
@@ -24,8 +23,6 @@ export interface Change {
   readonly lastTime: number;
   readonly retainedTime: number;
 }
-
-const cursor = new SampleCursor();
 
 /** Whether a sample at this time may close or change a bucket of the open series' destinations. */
 export function reachesDestination(time: number): boolean {
@@ -58,7 +55,7 @@ export function includeSkipped(mutation: Mutation, from: number, to: number): vo
 
 /** Returns the follow-ups that bring the destinations of a key up to date after its change. */
 export function compactionsAfter({ keyspace, request }: StorageContext, keyIndex: number, change: Change): Words[] {
-  series.open(keyspace.writeCollection(keyIndex, SERIES_TYPE)!);
+  openExisting(keyspace, keyIndex);
   return series.settings.rules.flatMap((rule) => {
     const edits = editsOf(rule, change);
     const words = ['HC.TSWRITE', latin1Bytes(rule.destination), 'compact', argumentBytes(request, keyIndex), ...edits];
@@ -75,21 +72,21 @@ function editsOf(rule: Rule, { from, to, isRemoval, lastTime, retainedTime }: Ch
   if (isRemoval) edit(Math.min(bucketStart(rule, from), open), bucketStart(rule, to));
   const times = lastTime >= 0 && lastTime < from ? [lastTime, from] : [from, to];
   if (rule.aggregator === 'twa') {
-    cursor.open(series);
-    for (const sample of [cursor.numberFrom(from - 1, -1), cursor.numberFrom(to + 1, 1)])
+    cursor.open();
+    for (const sample of [cursor.sampleFrom(from - 1, -1, true), cursor.sampleFrom(to + 1, 1, true)])
       if (sample !== undefined && sample.time >= bucketStart(rule, retainedTime)) times.push(sample.time);
   }
   for (const start of new Set(times.map((time) => bucketStart(rule, time))))
-    if (start < open) edit(start, start, bucketValue(rule, start));
+    if (start < open) edit(start, start, bucketRow(rule, start).at(1));
   return edits;
 }
 
-/** Returns undefined if the open series has no sample that counts for the bucket. */
-export function bucketValue(rule: Rule, start: number): number | undefined {
+/** Returns no row if the open series has no sample that counts for the bucket. */
+export function bucketRow(rule: Rule, start: number): Rows {
   const { aggregator, bucketMs, alignment, skippedTime } = rule;
   const to = start + bucketMs;
   const from = skippedTime >= start && skippedTime < to ? skippedTime + 1 : Math.max(0, start);
   const aggregation = { aggregators: [aggregator], bucketMs, alignment, offsetMs: 0, reportsEmpty: false };
-  const [time, value] = readRange({ series, earliest: 0 }, { from, to, direction: 1, count: 1, aggregation });
-  return time === Math.max(0, start) ? value : undefined;
+  const row = readRange({ from, to, direction: 1, count: 1, aggregation }, 0);
+  return row[0] === Math.max(0, start) ? row : [];
 }

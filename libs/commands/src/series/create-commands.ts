@@ -1,12 +1,11 @@
 /** The commands that create a series and change its options. */
-import type { Mutation } from '../context/collections.js';
 import { writeEdit } from '../json/document/edit-log.js';
+import type { RefusingRow } from '../module-types/refusing-command.js';
 import { KEY } from '../table/argument-docs.js';
 import { beginChange, discardExpired, optionWords } from './change-samples.js';
-import { Settings } from './definition.js';
-import { parseOptions, type SeriesOptions } from './parse-settings.js';
-import { defineSeriesCommand, openSeries, OPTIONS, WRITES_KEY } from './series-command.js';
-import { SERIES_TYPE, tsdbError } from './series-type.js';
+import { parseOptions } from './parse-settings.js';
+import { openSeries, OPTIONS, WRITES_KEY } from './series-command.js';
+import { refuseTsdb, SERIES_TYPE } from './series-type.js';
 import { labelsOf, putLabels, series } from './series.js';
 import { WordReader } from './word-reader.js';
 
@@ -17,43 +16,40 @@ const DEFINES = {
   arguments: [KEY, OPTIONS],
 } as const;
 
-export const tsCreate = defineSeriesCommand({
-  ...DEFINES,
-  id: 2100,
-  name: 'ts.create',
-  summary:
-    'Creates a time series. The options are RETENTION, ENCODING, CHUNK_SIZE, DUPLICATE_POLICY, IGNORE and LABELS.',
-  differences:
-    'ENCODING and CHUNK_SIZE are only reported: samples are always compressed, in chunks of up to 512 bytes.',
-  execute({ keyspace, reply, request }) {
-    const options = parseOptions(new WordReader(request, 2));
-    if (keyspace.writeCollection(1, SERIES_TYPE)?.count !== 0) throw tsdbError('key already exists');
-    const mutation = beginChange(keyspace, 1);
-    createSeries(mutation, options);
-    if (keyspace.mutate(mutation)) reply.ok();
+export const CREATE_ROWS: readonly RefusingRow[] = [
+  {
+    ...DEFINES,
+    id: 2100,
+    name: 'ts.create',
+    summary:
+      'Creates a time series. The options are RETENTION, ENCODING, CHUNK_SIZE, DUPLICATE_POLICY, IGNORE and LABELS.',
+    differences:
+      'ENCODING and CHUNK_SIZE are only reported: samples are always compressed, in chunks of up to 512 bytes.',
+    execute({ keyspace, reply, request }) {
+      const { settings, labels } = parseOptions(new WordReader(request, 2));
+      if (keyspace.writeCollection(1, SERIES_TYPE)?.count !== 0) refuseTsdb('key already exists');
+      const mutation = beginChange(keyspace, 1);
+      series.create(mutation, settings, labels);
+      if (keyspace.mutate(mutation)) reply.ok();
+    },
   },
-});
-
-export const tsAlter = defineSeriesCommand({
-  ...DEFINES,
-  id: 2101,
-  name: 'ts.alter',
-  summary: 'Changes the given options of a time series. LABELS replaces all labels.',
-  execute(context) {
-    const { keyspace, reply, request } = context;
-    const { settings, labels } = parseOptions(new WordReader(request, 2));
-    const oldLabels = labelsOf(openSeries(context, 'write'));
-    if (settings.retentionMs !== undefined && !discardExpired(context)) return;
-    const mutation = beginChange(keyspace, 1);
-    Object.assign(series.settings, settings);
-    series.putSettings(mutation);
-    if (labels !== undefined) putLabels(mutation, labels);
-    if (mutation.edits !== undefined)
-      writeEdit(mutation.edits, 'TS.ALTER', optionWords(series.settings, labels ?? oldLabels));
-    if (keyspace.mutate(mutation)) reply.ok();
+  {
+    ...DEFINES,
+    id: 2101,
+    name: 'ts.alter',
+    summary: 'Changes the given options of a time series. LABELS replaces all labels.',
+    execute(context) {
+      const { keyspace, reply, request } = context;
+      const { settings, labels } = parseOptions(new WordReader(request, 2));
+      const oldLabels = labelsOf(openSeries(context, 'write'));
+      if (settings.retentionMs !== undefined && !discardExpired(keyspace)) return;
+      const mutation = beginChange(keyspace, 1);
+      Object.assign(series.settings, settings);
+      series.putSettings(mutation);
+      if (labels !== undefined) putLabels(mutation, labels);
+      if (mutation.edits !== undefined)
+        writeEdit(mutation.edits, 'TS.ALTER', optionWords(series.settings, labels ?? oldLabels));
+      if (keyspace.mutate(mutation)) reply.ok();
+    },
   },
-});
-
-export function createSeries(mutation: Mutation, { settings, labels = new Map() }: SeriesOptions): void {
-  series.create(mutation, Object.assign(new Settings(), settings), labels);
-}
+];

@@ -8,7 +8,9 @@
  *     rule       destination | aggregator u8 | bucket f64 | alignment f64 | the last skipped timestamp f64
  *     labels     name and value of each
  */
-import { BOUNDS, ByteReader, ByteWriter, latin1Text, unlessMalformed } from '#libs/foundation/kernel';
+import { BOUNDS, ByteReader, ByteWriter, latin1Bytes, unlessMalformed } from '#libs/foundation/kernel';
+import { textOf } from '#libs/protocol/rdb';
+import { readString, writeString } from '#libs/protocol/wire';
 import { AGGREGATORS, type Aggregator, type BucketGrid } from './aggregators.js';
 import { readFloat, writeFloat } from './chunk-codec.js';
 
@@ -18,8 +20,8 @@ export type Policy = (typeof POLICIES)[number];
 
 export const MAX_LABELS_BYTES = 64 * 1024;
 export const MAX_RULES = 256;
-export const MIN_CHUNK_SIZE = 48;
-export const MAX_CHUNK_SIZE = 1_048_576;
+const MIN_CHUNK_SIZE = 48;
+const MAX_CHUNK_SIZE = 1_048_576;
 const FIXED_BYTES = 42;
 
 export interface Rule extends BucketGrid {
@@ -31,7 +33,7 @@ export interface Rule extends BucketGrid {
 
 export type Labels = ReadonlyMap<string, string>;
 
-export const NO_RULES: readonly Rule[] = [];
+const NO_RULES: readonly Rule[] = [];
 
 export class Settings {
   retentionMs = 0;
@@ -70,10 +72,10 @@ export class Settings {
     out.u8(Number(this.isUncompressed));
     if (this.source !== undefined) {
       out.u8(0);
-      writeText(out, this.source);
+      writeString(out, latin1Bytes(this.source));
     } else if (this.rules.length > 0) out.u8(1);
     for (const { destination, aggregator, bucketMs, alignment, skippedTime } of this.rules) {
-      writeText(out, destination);
+      writeString(out, latin1Bytes(destination));
       out.u8(AGGREGATORS.indexOf(aggregator));
       for (const number of [bucketMs, alignment, skippedTime]) writeFloat(out, number);
     }
@@ -85,22 +87,23 @@ export class Settings {
     return this.source === undefined ? this.rules.map(({ destination }) => destination) : [this.source];
   }
 
-  /** Removes the links to the keys that the function accepts. Returns whether there were any. */
-  unlink(isRemoved: (key: string) => boolean): boolean {
-    const hasAny = this.partners.some(isRemoved);
-    if (this.source !== undefined && isRemoved(this.source)) this.source = undefined;
-    this.rules = this.rules.filter(({ destination }) => !isRemoved(destination));
-    return hasAny;
+  /** Gives each link the key that the function returns, or removes it. */
+  mapLinks(map: (key: string) => string | undefined): void {
+    if (this.source !== undefined) this.source = map(this.source);
+    this.rules = this.rules.flatMap((rule) => {
+      const destination = map(rule.destination);
+      return destination === undefined ? [] : { ...rule, destination };
+    });
   }
 
   private readLinks(bytes: Uint8Array): void {
     const input = new ByteReader(bytes);
     input.skip(FIXED_BYTES);
-    if (input.u8() === 0) return void (this.source = readText(input));
+    if (input.u8() === 0) return void (this.source = textOf(readString(input)));
     const rules: Rule[] = [];
     while (input.remaining > 0) {
       rules.push({
-        destination: readText(input),
+        destination: textOf(readString(input)),
         aggregator: AGGREGATORS[input.u8()],
         bucketMs: readFloat(bytes, input.skip(8)),
         alignment: readFloat(bytes, input.skip(8)),
@@ -136,23 +139,14 @@ export function isChunkSize(size: number): boolean {
 
 export function encodeLabels(labels: Labels): Uint8Array {
   const out = new ByteWriter();
-  for (const label of labels) for (const text of label) writeText(out, text);
+  for (const label of labels) for (const text of label) writeString(out, latin1Bytes(text));
   return out.written();
 }
 
 /** Throws DecodeError. */
 export function decodeLabels(bytes: Uint8Array): Labels {
   const labels = new Map<string, string>();
-  for (const input = new ByteReader(bytes); input.remaining > 0;) labels.set(readText(input), readText(input));
+  for (const input = new ByteReader(bytes); input.remaining > 0;)
+    labels.set(textOf(readString(input)), textOf(readString(input)));
   return labels;
-}
-
-function writeText(out: ByteWriter, text: string): void {
-  out.u32(text.length);
-  out.latin1(text);
-}
-
-function readText(input: ByteReader): string {
-  const length = input.u32();
-  return latin1Text(input.buffer, input.skip(length), length);
 }

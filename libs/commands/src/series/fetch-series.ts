@@ -3,7 +3,6 @@ import { latin1Bytes } from '#libs/foundation/kernel';
 import { ByteStrings, type Fetch, FetchError, fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
 import { parseDouble, RespError, type RespValue } from '#libs/protocol/resp';
 import { aggregatorNamed } from './aggregators.js';
-import { Samples } from './chunk-codec.js';
 import { checkedSettings, POLICIES, type Rule, Settings } from './definition.js';
 import { definitionString, MAX_STRING_SAMPLES, samplesString } from './serialize.js';
 import { MAX_TIME, NO_KEY } from './series-type.js';
@@ -24,11 +23,10 @@ export function* fetchSeries(key: Uint8Array): Fetch<ByteStrings | string | unde
   for (let from = 0; from <= lastTime;) {
     const [page] = yield [['TS.RANGE', key, String(from), String(lastTime), 'COUNT', String(MAX_STRING_SAMPLES)]];
     if (isMissing(page)) return undefined;
-    const samples = new Samples();
-    for (const [time, value] of listOf(page).map(listOf)) samples.add(Number(time), numberOf(value));
-    if (samples.count === 0) break;
-    strings.add(samplesString(samples));
-    from = samples.times[samples.count - 1] + 1;
+    const rows = listOf(page).flatMap((sample) => listOf(sample).map(numberOf));
+    if (rows.length === 0) break;
+    strings.add(samplesString(rows));
+    from = rows.at(-2)! + 1;
   }
   return strings;
 }

@@ -3,7 +3,8 @@ import { latin1Bytes } from '#libs/foundation/kernel';
 import { argumentBytes } from '../arguments/request.js';
 import type { Words } from '../blocking/blocking-form.js';
 import type { EntryRef, Keyspace, StorageContext } from '../context/storage-context.js';
-import { beginChange } from './change-samples.js';
+import { beginChange, storeSettings } from './change-samples.js';
+import { openExisting } from './series-command.js';
 import { SERIES_TYPE } from './series-type.js';
 import { series } from './series.js';
 
@@ -21,16 +22,13 @@ export function followUpsOfRename({ keyspace, request }: StorageContext, ref: En
  * Removes the links of a series that has been copied or moved to a key. They would hold again if it ever returned to its
  * original place. Returns false if the keyspace has refused the change.
  */
-export function dropLinks(keyspace: Keyspace, keyIndex: number, database: number): boolean {
+export function dropLinks(keyspace: Keyspace, type: number, keyIndex: number, database: number): boolean {
+  if (type !== SERIES_TYPE) return true;
   return keyspace.inDatabase(database, () => {
-    const elements = keyspace.writeCollection(keyIndex, SERIES_TYPE);
-    if (elements === undefined || elements.count === 0 || series.open(elements).settings.partners.length === 0)
-      return true;
-    series.settings.unlink(() => true);
+    if (!openExisting(keyspace, keyIndex) || series.settings.partners.length === 0) return true;
+    series.settings.mapLinks(() => undefined);
     const mutation = beginChange(keyspace, keyIndex);
-    series.putSettings(mutation);
-    mutation.silence();
     mutation.assumeNoGrowth();
-    return keyspace.mutate(mutation);
+    return storeSettings(keyspace, mutation);
   });
 }

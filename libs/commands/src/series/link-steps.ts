@@ -3,8 +3,8 @@ import { latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import { textOf } from '#libs/protocol/rdb';
 import { decodeReply, RespError } from '#libs/protocol/resp';
 import type { SpanningRequest, Step, Steps } from '../cross-partition/cross-partition-form.js';
+import { refuse } from '../module-types/refusing-command.js';
 import { Settings } from './definition.js';
-import { SeriesError } from './series-type.js';
 
 export interface LinkedSeries {
   readonly key: string;
@@ -27,33 +27,31 @@ export function* readSeries(request: SpanningRequest, keys: readonly string[]): 
   });
 }
 
-/** Reads a key argument, without the links that the other end no longer has. Throws SeriesError if it is no series. */
+/** Returns those of the series that are the source, or else the destination, of a rule with this key. */
+export function endsTo(key: string, areSources: boolean, found: readonly (LinkedSeries | RespError)[]): LinkedSeries[] {
+  return found
+    .filter((end): end is LinkedSeries => !(end instanceof RespError))
+    .filter(({ settings }) => (settings.source === undefined) === areSources && settings.partners.includes(key));
+}
+
+/** Reads a key argument, without the links that the other end no longer has. Refuses one that is no series. */
 export function* readLinked(request: SpanningRequest, keyIndex: number): Steps<LinkedSeries> {
   const [own] = yield* readSeries(request, [textOf(request.words[keyIndex])]);
-  if (own instanceof RespError) throw new SeriesError(own.message);
+  if (own instanceof RespError) refuse(own.message);
   const { key, settings } = own;
-  const linked = new Set<string>();
-  for (const other of yield* readSeries(request, settings.partners)) {
-    if (other instanceof RespError || (settings.source === undefined) === (other.settings.source === undefined))
-      continue;
-    if (other.settings.partners.includes(key)) linked.add(other.key);
-  }
-  settings.unlink((partner) => !linked.has(partner));
+  const linked = endsTo(key, settings.source !== undefined, yield* readSeries(request, settings.partners));
+  settings.mapLinks((partner) => linked.find((other) => other.key === partner)?.key);
   return own;
 }
 
 /** Returns, for each key, the open bucket of its source as HC.TSREAD takes it. */
 export function* readOpenBuckets(request: SpanningRequest, keys: readonly string[]): Steps<Uint8Array[]> {
-  const sources = (yield* readSeries(request, keys)).map((each) =>
-    each instanceof RespError ? undefined : each.settings.source,
-  );
-  const steps = sources.flatMap((source, nth) =>
-    source === undefined ? [] : [readStep(request, source, 'bucket', latin1Bytes(keys[nth]))],
-  );
-  const replies = steps.length === 0 ? [] : yield steps;
-  let next = 0;
-  return sources.map((source) => {
-    const bucket = source === undefined ? null : decodeReply(replies[next++]);
-    return bucket instanceof Uint8Array ? bucket : NO_BYTES;
-  });
+  const steps = new Map<string, Step>();
+  for (const each of yield* readSeries(request, keys)) {
+    if (each instanceof RespError || each.settings.source === undefined) continue;
+    steps.set(each.key, readStep(request, each.settings.source, 'bucket', latin1Bytes(each.key)));
+  }
+  const replies = steps.size === 0 ? [] : yield [...steps.values()];
+  const buckets = new Map(Array.from(steps.keys(), (key, nth) => [key, decodeReply(replies[nth])]));
+  return keys.map((key) => buckets.get(key)).map((bucket) => (bucket instanceof Uint8Array ? bucket : NO_BYTES));
 }

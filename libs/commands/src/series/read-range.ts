@@ -1,14 +1,16 @@
 /** Evaluates a range query on one series. */
 import { errorText } from '#libs/foundation/kernel';
+import { refuse } from '../module-types/refusing-command.js';
 import { type Aggregator, Bucket, type BucketGrid, bucketStart, type Sample } from './aggregators.js';
-import { type Direction, SampleCursor } from './sample-cursor.js';
-import { MAX_TIME, SeriesError, tsdbError } from './series-type.js';
-import type { Series } from './series.js';
+import { cursor, type Direction, SampleCursor } from './sample-cursor.js';
+import { MAX_TIME, refuseTsdb } from './series-type.js';
+import { series } from './series.js';
 
 /** Bounds the memory of one command's results, which several aggregators can make far larger than the series. */
 export const MAX_RESULT_NUMBERS = 2 ** 25;
 /** Bounds the work of one command for EMPTY, which does not depend on the size of its series. */
 const MAX_EMPTY_VALUES = 2 ** 20;
+const TOO_MANY_EMPTY = `the reply would have more than ${MAX_EMPTY_VALUES} values of empty buckets: use COUNT, a shorter period or longer buckets`;
 const GAP_NUMBERS = 6;
 
 export interface Aggregation extends BucketGrid {
@@ -24,7 +26,7 @@ export interface RangeQuery {
   readonly direction: Direction;
   readonly count: number;
   readonly times?: ReadonlySet<number> | undefined;
-  readonly values?: { readonly min: number; readonly max: number } | undefined;
+  readonly values?: readonly [min: number, max: number] | undefined;
   readonly aggregation?: Aggregation | undefined;
 }
 
@@ -34,35 +36,42 @@ export interface RangeQuery {
  * first one, and the time and value of the numbers before and after them. A missing number has the value NaN.
  */
 export type Rows = number[];
+type Neighbours = readonly [before: Sample | undefined, after: Sample | undefined];
 
-export interface RangeSource {
-  readonly series: Series;
-  /** Earlier samples are not visible. */
-  readonly earliest: number;
-  /** The open bucket of a compaction. */
-  readonly latest?: Sample | undefined;
+const neighbours = new SampleCursor();
+
+/** Rows travel between the nodes of a cluster in this form. */
+export function bytesOfRows(rows: Rows): Uint8Array {
+  return new Uint8Array(Float64Array.from(rows).buffer);
 }
 
-const cursor = new SampleCursor();
-const neighbours = new SampleCursor();
+export function rowsOfBytes(bytes: Uint8Array): Float64Array {
+  return new Float64Array(new Uint8Array(bytes).buffer, 0, bytes.length >>> 3);
+}
 
 export function rowWidth({ aggregation }: RangeQuery): number {
   return 1 + (aggregation?.aggregators.length ?? 1);
 }
 
-/** Throws SeriesError if the result has more than `maxNumbers`. */
-export function readRange(source: RangeSource, query: RangeQuery, maxNumbers = MAX_RESULT_NUMBERS): Rows {
-  const { series, latest } = source;
-  const appended = latest !== undefined && (series.count === 0 || latest.time > series.lastTime) ? latest : undefined;
-  cursor.open(series, appended);
-  neighbours.open(series, appended);
-  const read = new RangeRead(query, source.earliest, maxNumbers);
+/**
+ * Reads the open series from `earliest` on. `latest` is the row of a compaction's open bucket. Refuses a result of more than
+ * `maxNumbers`.
+ */
+export function readRange(
+  query: RangeQuery,
+  earliest: number,
+  latest?: ArrayLike<number>,
+  maxNumbers = MAX_RESULT_NUMBERS,
+): Rows {
+  const isNewest = latest?.length === 2 && (series.count === 0 || latest[0] > series.lastTime);
+  for (const each of [cursor, neighbours]) each.open(isNewest ? latest : undefined);
+  const read = new RangeRead(query, earliest, maxNumbers);
   if (query.aggregation === undefined) read.addSamples();
   else read.addBuckets(query.aggregation);
   return read.rows;
 }
 
-/** Builds the empty buckets of all results of a command. Throws SeriesError, before it builds any, if they are too many. */
+/** Builds the empty buckets of all results of a command. Refuses too many before it builds any. */
 export function fillGaps(results: readonly ArrayLike<number>[], query: RangeQuery): readonly ArrayLike<number>[] {
   const { aggregation, direction } = query;
   if (aggregation?.reportsEmpty !== true) return results;
@@ -71,13 +80,8 @@ export function fillGaps(results: readonly ArrayLike<number>[], query: RangeQuer
   let count = 0;
   for (const rows of results)
     for (let at = 0; at < rows.length; at += rows[at] < 0 ? GAP_NUMBERS : width) count -= Math.min(0, rows[at]);
-  if (count * aggregators.length > MAX_EMPTY_VALUES) {
-    throw tsdbError(
-      `the reply would have more than ${MAX_EMPTY_VALUES} values of empty buckets: use COUNT, a shorter period or longer buckets`,
-    );
-  }
+  if (count * aggregators.length > MAX_EMPTY_VALUES) refuseTsdb(TOO_MANY_EMPTY);
   const empty = new Bucket(aggregators);
-  empty.clear();
   return results.map((rows) => {
     const filled: Rows = [];
     for (let at = 0; at < rows.length; at += rows[at] < 0 ? GAP_NUMBERS : width) {
@@ -108,7 +112,7 @@ class RangeRead {
   /** Whether the cursor stands at a sample. */
   private hasSample: boolean;
   /** The last result of {@link around}. It keeps each bucket of a long run of NaN from searching the whole run. */
-  private near: { readonly before: Sample | undefined; readonly after: Sample | undefined } | undefined;
+  private near: Neighbours | undefined;
 
   constructor(
     private readonly query: RangeQuery,
@@ -159,7 +163,7 @@ class RangeRead {
     if (count <= 0) return 0;
     const isNeeded = aggregators.includes('last') || aggregators.includes('twa');
     this.rows.push(-count, start);
-    for (const sample of isNeeded ? [this.before(start), this.around(start).after] : [undefined, undefined])
+    for (const sample of isNeeded ? this.around(start) : [undefined, undefined])
       this.rows.push(sample?.time ?? 0, sample?.value ?? Number.NaN);
     this.rowCount += count;
     return count;
@@ -182,7 +186,7 @@ class RangeRead {
       if (!this.isFiltered) bucket.add(samples, start, end);
       else {
         for (let i = start; i !== end; i += direction)
-          if (this.accepts(samples.times[i], samples.values[i])) bucket.add(samples, i, i + 1);
+          if (this.accepts(samples.times[i], samples.values[i])) bucket.addSample(samples.times[i], samples.values[i]);
       }
       if (end >= 0 && end < samples.count) return;
     }
@@ -190,33 +194,29 @@ class RangeRead {
 
   private accepts(time: number, value: number): boolean {
     const { times, values } = this.query;
-    return times?.has(time) !== false && (values === undefined || (value >= values.min && value <= values.max));
+    return times?.has(time) !== false && (values === undefined || (value >= values[0] && value <= values[1]));
   }
 
   private valueOf(bucket: Bucket, aggregator: Aggregator, start: number, end: number): number {
-    if (aggregator === 'last' && bucket.count === 0) return this.before(start)?.value ?? Number.NaN;
+    if (aggregator === 'last' && bucket.count === 0) return this.around(start)[0]?.value ?? Number.NaN;
     if (aggregator !== 'twa') return bucket.valueOf(aggregator);
     const from = Math.max(start, this.query.from);
-    const before = this.before(from);
-    const { after } = this.around(Math.min(end, this.query.to + 1));
+    const [before] = this.around(from);
+    const [, after] = this.around(Math.min(end, this.query.to + 1));
     return bucket.timeWeighted(from, Math.min(end, this.query.to), before, after);
   }
 
-  private before(time: number): Sample | undefined {
-    const sample = this.around(time).before;
-    return sample !== undefined && sample.time >= this.earliest ? sample : undefined;
-  }
-
-  /** Returns the last number before a time, and the first one from that time on. */
-  private around(time: number): NonNullable<RangeRead['near']> {
+  /** Returns the last visible number before a time, and the first number from that time on. */
+  private around(time: number): Neighbours {
     const { near } = this;
-    if (near !== undefined && time > (near.before?.time ?? -Infinity) && time <= (near.after?.time ?? Infinity))
-      return near;
-    return (this.near = { before: neighbours.numberFrom(time - 1, -1), after: neighbours.numberFrom(time, 1) });
+    if (near === undefined || time <= (near[0]?.time ?? -Infinity) || time > (near[1]?.time ?? Infinity))
+      this.near = [neighbours.sampleFrom(time - 1, -1, true), neighbours.sampleFrom(time, 1, true)];
+    const [before, after] = this.near!;
+    return [before !== undefined && before.time >= this.earliest ? before : undefined, after];
   }
 
   private beginRow(time: number): Rows {
-    if (this.rows.length >= this.maxNumbers) throw new SeriesError(errorText('REPLY_OVER_LIMIT'));
+    if (this.rows.length >= this.maxNumbers) refuse(errorText('REPLY_OVER_LIMIT'));
     this.rowCount++;
     this.rows.push(time);
     return this.rows;

@@ -6,11 +6,12 @@
  */
 import { BOUNDS, ByteReader, ByteWriter, latin1Bytes, unlessMalformed } from '#libs/foundation/kernel';
 import { ByteStrings, firstModuleString } from '#libs/protocol/rdb';
+import { readString, writeString } from '#libs/protocol/wire';
 import type { KeyCommands } from '../backup/key-commands.js';
 import type { Mutation, OrderedElements } from '../context/collections.js';
 import type { Use } from '../table/request-uses.js';
 import { optionWords } from './change-samples.js';
-import { ChunkEncoder, decoder, readFloat, Samples, writeFloat } from './chunk-codec.js';
+import { ChunkEncoder, decodeChunk, readFloat, Samples, writeFloat } from './chunk-codec.js';
 import {
   checkedSettings,
   decodeLabels,
@@ -20,7 +21,7 @@ import {
   MAX_RULES,
   type Settings,
 } from './definition.js';
-import { SampleCursor } from './sample-cursor.js';
+import { readRange, type Rows } from './read-range.js';
 import { valueText } from './series-command.js';
 import { FORMAT_NAME, MAX_TIME } from './series-type.js';
 import { labelsOf, series } from './series.js';
@@ -30,21 +31,19 @@ export const MAX_STRING_SAMPLES = 16_384;
 const MAX_STRING_BYTES = 1024 * 1024;
 /** No valid first string is as long, so a payload cannot hide its links from {@link usesOfPayload} by its size. */
 const MAX_DEFINITION_BYTES = MAX_LABELS_BYTES + MAX_RULES * (BOUNDS.maxKeyBytes + 64);
-const NO_USES: readonly Use[] = [];
 
 export function definitionString(settings: Settings, labels: Labels): Uint8Array {
-  const [out, bytes] = [new ByteWriter(), settings.toBytes()];
-  out.u32(bytes.length);
-  out.bytes(bytes);
+  const out = new ByteWriter();
+  writeString(out, settings.toBytes());
   out.bytes(encodeLabels(labels));
   return out.written();
 }
 
-export function samplesString({ times, values, count }: Samples): Uint8Array {
+export function samplesString(rows: Rows): Uint8Array {
   const [out, encoder] = [new ByteWriter(), new ChunkEncoder()];
-  writeFloat(out, times[0]);
-  encoder.begin(times[0]);
-  for (let i = 0; i < count; i++) encoder.write(out, times[i], values[i]);
+  writeFloat(out, rows[0]);
+  encoder.begin(rows[0]);
+  for (let at = 0; at < rows.length; at += 2) encoder.write(out, rows[at], rows[at + 1]);
   return out.written();
 }
 
@@ -52,10 +51,8 @@ export function samplesString({ times, values, count }: Samples): Uint8Array {
 export function stringAt(elements: OrderedElements, at: number): [next: number, string: Uint8Array] | undefined {
   series.open(elements);
   if (at === 0) return [1, definitionString(series.settings, labelsOf(elements))];
-  const [cursor, samples] = [new SampleCursor().open(series), new Samples()];
-  for (let isMore = cursor.seek(at - 1, 1); isMore && samples.count < MAX_STRING_SAMPLES; isMore = cursor.settle(1))
-    samples.add(cursor.samples.times[cursor.index], cursor.samples.values[cursor.index++]);
-  return samples.count === 0 ? undefined : [samples.times[samples.count - 1] + 2, samplesString(samples)];
+  const rows = readRange({ from: at - 1, to: MAX_TIME, direction: 1, count: MAX_STRING_SAMPLES }, 0);
+  return rows.length === 0 ? undefined : [rows.at(-2)! + 2, samplesString(rows)];
 }
 
 export function saveSeries(elements: OrderedElements): ByteStrings {
@@ -66,20 +63,18 @@ export function saveSeries(elements: OrderedElements): ByteStrings {
 }
 
 export function loadSeries(strings: ByteStrings, mutation: Mutation): string | undefined {
-  let isValid = strings.count > 0 && loadDefinition(strings.at(0), mutation);
-  for (let i = 1; isValid && i < strings.count; i++) isValid = loadSamples(strings.at(i), mutation);
+  let isValid = strings.count > 0;
+  for (let i = 0; isValid && i < strings.count; i++) isValid = loadString(strings.at(i), i === 0, mutation);
   return isValid ? undefined : BAD_FORMAT;
 }
 
-/** Makes `series` a new series in a replacement. Returns false if the string is invalid. */
-export function loadDefinition(string: Uint8Array, mutation: Mutation): boolean {
-  const definition = readDefinition(string);
-  if (definition !== undefined) series.create(mutation, ...definition);
-  return definition !== undefined;
-}
-
-/** Adds samples to `series`. Returns false unless they are valid, and later than its own. */
-export function loadSamples(string: Uint8Array, mutation: Mutation): boolean {
+/** The first string makes `series` a new series in a replacement, and the others add later samples. Returns false if one is invalid. */
+export function loadString(string: Uint8Array, isFirst: boolean, mutation: Mutation): boolean {
+  if (isFirst) {
+    const definition = readDefinition(string);
+    if (definition !== undefined) series.create(mutation, ...definition);
+    return definition !== undefined;
+  }
   if (string.length <= 8 || string.length > MAX_STRING_BYTES) return false;
   const samples = readSamples(string);
   for (let i = 0, last = series.count === 0 ? -1 : series.lastTime; i < samples.count; last = samples.times[i++]) {
@@ -104,7 +99,7 @@ export function rebuildSeries(out: KeyCommands, strings: ByteStrings): void {
 /** A loaded link revives a rule if its other end still exists, so it needs the same rights on that key as TS.CREATERULE. */
 export function usesOfDefinition(string: Uint8Array | undefined): readonly Use[] {
   const settings = string && readDefinition(string)?.[0];
-  return settings?.partners.map((name) => ({ kind: 'key', name, mode: 'RW' })) ?? NO_USES;
+  return settings?.partners.map((name) => ({ kind: 'key', name, mode: 'RW' })) ?? [];
 }
 
 /** Takes the payload of a value of any type. */
@@ -115,8 +110,7 @@ export function usesOfPayload(payload: Uint8Array): readonly Use[] {
 function readDefinition(string: Uint8Array): [Settings, Labels] | undefined {
   return unlessMalformed(() => {
     const input = new ByteReader(string);
-    const start = input.skip(input.u32());
-    const settings = checkedSettings(string.subarray(start, input.offset));
+    const settings = checkedSettings(readString(input));
     if (settings === undefined || input.remaining > MAX_LABELS_BYTES) return undefined;
     return [settings, decodeLabels(string.subarray(input.offset))];
   });
@@ -124,6 +118,6 @@ function readDefinition(string: Uint8Array): [Settings, Labels] | undefined {
 
 function readSamples(string: Uint8Array): Samples {
   const samples = new Samples();
-  decoder.read(string, 8, string.length - 8, readFloat(string, 0), samples);
+  decodeChunk(string, 8, string.length - 8, readFloat(string, 0), samples);
   return samples;
 }

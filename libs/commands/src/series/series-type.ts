@@ -1,4 +1,5 @@
 import { type ModuleIdentity, moduleTypeCode } from '../module-types/module-type.js';
+import { refuse } from '../module-types/refusing-command.js';
 
 export const SERIES_TYPE = moduleTypeCode(7);
 export const SERIES_IDENTITY: ModuleIdentity = { type: SERIES_TYPE, category: 'timeseries', feature: 'timeSeries' };
@@ -12,10 +13,7 @@ export const NO_KEY = 'ERR TSDB: the key does not exist';
 export const NOT_A_SERIES = 'ERR TSDB: the key is not a TSDB key';
 export const WRONG_TYPE = 'ERR WRONGTYPE Operation against a key holding the wrong kind of value';
 
-/** Ends a command that has changed nothing. The message is its error reply. */
-export class SeriesError extends Error {}
-
-/** Returns a throwable error with the prefix that most errors of series have. */
-export function tsdbError(text: string): SeriesError {
-  return new SeriesError(`ERR TSDB: ${text}`);
+/** Most errors of series have this prefix. */
+export function refuseTsdb(text: string): never {
+  refuse(`ERR TSDB: ${text}`);
 }

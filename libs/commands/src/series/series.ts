@@ -14,7 +14,7 @@
 import { ByteWriter, copyBytes } from '#libs/foundation/kernel';
 import { valueOfElement } from '../backup/key-commands.js';
 import type { Element, Mutation, OrderedElements } from '../context/collections.js';
-import { ChunkEncoder, decoder, MAX_SAMPLE_BYTES, Samples } from './chunk-codec.js';
+import { ChunkEncoder, decodeChunk, MAX_SAMPLE_BYTES, Samples } from './chunk-codec.js';
 import { decodeLabels, encodeLabels, type Labels, Settings } from './definition.js';
 
 const HEAD_KEY = Uint8Array.of(0);
@@ -40,7 +40,7 @@ const decoded = new Samples();
 const kept = new Samples();
 
 /** An open series is valid as long as its collection. A method that takes a mutation leaves only the head and the settings valid. */
-export class Series {
+class Series {
   readonly settings = new Settings();
   /** Includes the samples that are beyond the retention, but still stored. */
   count = 0;
@@ -73,14 +73,13 @@ export class Series {
   }
 
   /** Starts a series without samples. Only {@link append} and {@link extend} may follow in the same mutation. */
-  create(mutation: Mutation, settings: Settings, labels: Labels): this {
-    Object.assign(this.settings, settings);
+  create(mutation: Mutation, settings: Partial<Settings>, labels: Labels = new Map()): void {
+    Object.assign(this.settings, new Settings(), settings);
     this.count = this.lastTime = this.lastValue = this.tailTime = this.tailBytes = 0;
     this.tail.begin(0);
     this.putHead(mutation);
     this.putSettings(mutation);
     putLabels(mutation, labels);
-    return this;
   }
 
   /** The earliest time within the retention. */
@@ -107,7 +106,7 @@ export class Series {
       return 0;
     }
     const chunk = this.elements.at(rank)!;
-    decoder.read(chunk.valueBuffer, chunk.valueOffset, chunk.valueLength, firstTimeOf(chunk), out);
+    decodeChunk(chunk.valueBuffer, chunk.valueOffset, chunk.valueLength, firstTimeOf(chunk), out);
     return chunk.valueLength;
   }
 

@@ -1,13 +1,13 @@
 import { latin1Text } from '#libs/foundation/kernel';
-import { parseDouble } from '#libs/protocol/resp';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentText, type Request } from '../arguments/request.js';
-import { MAX_TIME, tsdbError } from './series-type.js';
+import { doubleArgument } from '../geo/geo-values.js';
+import { MAX_TIME, refuseTsdb } from './series-type.js';
 
 /** No label, filter or key is longer, so a longer word need not become a string. */
 const MAX_WORD_BYTES = 1024 * 1024;
 
-/** Reads a request's arguments in turn. After the last one, texts are empty. The methods throw SeriesError with `problem`. */
+/** Reads a request's arguments in turn. After the last one, texts are empty. An invalid word is refused with `problem`. */
 export class WordReader {
   constructor(
     readonly request: Request,
@@ -42,21 +42,16 @@ export class WordReader {
   }
 
   integer(problem: string): number {
-    const number = this.optionalInteger();
-    if (number === undefined) throw tsdbError(problem);
-    return number;
+    return this.optionalInteger() ?? refuseTsdb(problem);
   }
 
   double(problem: string): number {
-    const { buffer, offsets, lengths } = this.request;
-    const number = this.hasMore ? parseDouble(buffer, offsets[this.index], lengths[this.index++]) : undefined;
-    if (number === undefined) throw tsdbError(problem);
-    return number;
+    return (this.hasMore ? doubleArgument(this.request, this.index++) : undefined) ?? refuseTsdb(problem);
   }
 }
 
 /** Returns a whole argument, with one character for each byte. */
 export function textAt({ buffer, offsets, lengths }: Request, index: number): string {
-  if (lengths[index] > MAX_WORD_BYTES) throw tsdbError(`an argument has at most ${MAX_WORD_BYTES} bytes`);
+  if (lengths[index] > MAX_WORD_BYTES) refuseTsdb(`an argument has at most ${MAX_WORD_BYTES} bytes`);
   return latin1Text(buffer, offsets[index], lengths[index]);
 }

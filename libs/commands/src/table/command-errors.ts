@@ -23,6 +23,6 @@ export function unknownCommandText(table: CommandTable, request: Request): strin
 }
 
 /** The error for a request that `arityMatches` rejects. */
-export function wrongArityText(command: CommandRow): string {
+export function wrongArityText(command: Pick<CommandRow, 'name'>): string {
   return `ERR wrong number of arguments for '${command.name}' command`;
 }

@@ -221,7 +221,7 @@ export interface CommandRow {
    * The reply lists key names, as an array or as SCAN's page. Keys that the user may not read are removed from it. The
    * listings of series are not yet in the client's form; see series/query-parts.ts.
    */
-  readonly listsKeys?: 'array' | 'page' | 'series' | 'series-keys';
+  readonly listsKeys?: 'array' | 'page' | 'series';
   readonly route: CommandRoute;
   /** Defaults to the keys for the routes `key` and `split`, and to the whole connection for the others. */
   readonly order: CommandOrder;

@@ -137,6 +137,7 @@ export type {
   TransactionItem,
   WatchItem,
 } from './transaction-items.js';
+export { readString, writeString } from './transaction-items.js';
 export {
   type CommitRequest,
   type DraftStep,

@@ -5,6 +5,7 @@
  */
 import { MAX_CHANGE_VALUE_BYTES } from '#libs/data/change-feed';
 import { ByteReader, type ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { writeString } from '#libs/protocol/wire';
 import { CHAR } from '../value/characters.js';
 import { itemEnd } from '../value/encoding.js';
 import { lengthOf, type Span, spanOf } from '../value/span.js';
@@ -56,10 +57,7 @@ export function logEdit(command: (typeof EDIT_COMMANDS)[number], node: JsonNode,
 export function writeEdit(out: ByteWriter, command: (typeof EDIT_COMMANDS)[number], words: readonly string[]): void {
   out.u8(EDIT_COMMANDS.indexOf(command));
   out.u32(words.length);
-  for (const word of words) {
-    out.u32(word.length);
-    out.latin1(word);
-  }
+  for (const word of words) writeString(out, latin1Bytes(word));
 }
 
 /** Returns the commands of a log. Throws DecodeError. */

@@ -9,7 +9,7 @@ import type { Request } from '../../arguments/request.js';
 import { ITEM } from '../../bloom/bloom-type.js';
 import { ItemHash } from '../../bloom/item-hash.js';
 import type { ArgumentDoc } from '../../table/command-row.js';
-import { MAX_PAGES, Sketch } from './sketch.js';
+import { integerIn, MAX_PAGES, Sketch } from './sketch.js';
 
 const COLUMN_BITS = 3;
 const COLUMNS = 2 ** COLUMN_BITS;
@@ -18,8 +18,8 @@ const MAX_BAND_ROWS = 5;
 const MAX_DEPTH = 2048;
 
 /** The first fields of the header. */
-export const WIDTH = 0;
-export const DEPTH = 1;
+export const GRID_FIELDS = { width: integerIn(1), depth: integerIn(1, MAX_DEPTH) };
+type GridField = keyof typeof GRID_FIELDS;
 
 /** What the rows of both types' commands share. */
 export const PER_ITEM = 'O(D log N) per item, for a depth of D and N pages.';
@@ -33,8 +33,8 @@ export function fitsGrid(width: number, depth: number): boolean {
   return depth <= MAX_DEPTH && Math.ceil(width / COLUMNS) * Math.ceil(depth / MAX_BAND_ROWS) <= MAX_PAGES;
 }
 
-export abstract class Grid extends Sketch {
-  protected depth = 0;
+export abstract class Grid<Field extends string> extends Sketch<GridField | Field> {
+  protected abstract readonly cellBytes: number;
   protected readonly hash = new ItemHash();
   private bandRows = 0;
   private bandPages = 0;
@@ -43,24 +43,13 @@ export abstract class Grid extends Sketch {
   private rowAt = 0;
   private columns = 0;
 
-  constructor(
-    fieldCount: number,
-    private readonly cellBytes: number,
-  ) {
-    super(fieldCount);
-  }
-
   protected override layOut(): void {
-    this.depth = this.get(DEPTH);
-    const bands = Math.ceil(this.depth / MAX_BAND_ROWS);
-    this.bandRows = Math.ceil(this.depth / bands);
-    this.bandPages = Math.ceil(this.get(WIDTH) / COLUMNS);
+    const { width, depth } = this.head;
+    const bands = Math.ceil(depth / MAX_BAND_ROWS);
+    this.bandRows = Math.ceil(depth / bands);
+    this.bandPages = Math.ceil(width / COLUMNS);
     this.pageBytes = this.bandRows * COLUMNS * this.cellBytes;
     this.pageCount = bands * this.bandPages;
-  }
-
-  protected override hasValidHeader(): boolean {
-    return this.isInteger(WIDTH, 1) && this.isInteger(DEPTH, 1, MAX_DEPTH);
   }
 
   /** Starts the walk over the cells of the item in an argument. */

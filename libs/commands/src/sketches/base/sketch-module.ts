@@ -3,25 +3,29 @@
  * not change.
  *
  *     "HCSH" | type u8 | header | checksum                                               the first chunk
- *     "HCSE" | type u8 | per element: key and value length u32, key, value | checksum    the others
+ *     "HCSE" | type u8 | per element: length u32, key, length u32, value | checksum      the others
  *
  * Numbers are little-endian, and the checksum is that of a Bloom filter's chunks. The chunks have the pages and the
  * elements after them. A cursor is 1 plus a page number, or beyond all page numbers, 1 plus a position in those elements.
  */
-import { ByteWriter, crc32, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { ByteReader, ByteWriter, crc32, latin1Text, unlessMalformed } from '#libs/foundation/kernel';
 import { ByteStrings } from '#libs/protocol/rdb';
-import { integerArgument } from '../../arguments/number-arguments.js';
+import { readString, writeString } from '#libs/protocol/wire';
+import { keyOfElement, valueOfElement } from '../../backup/key-commands.js';
+import { wordsOf } from '../../blocking/blocking-form.js';
 import { BAD_CHUNK, DAMAGED_CHUNK, verified } from '../../bloom/chunks.js';
+import { countArgument } from '../../collection/collection-arguments.js';
+import { writeData } from '../../context/reply-data.js';
 import type { StorageContext } from '../../context/storage-context.js';
 import type { ModuleType } from '../../module-types/module-type.js';
+import { messageOf, refuse } from '../../module-types/refusing-command.js';
 import type { ArgumentDoc } from '../../table/command-row.js';
-import { defineSketchCommand, type SketchKind, type SketchRow, withinBounds, WRONG_TYPE } from './sketch-command.js';
+import { defineSketchCommand, type SketchKind, type SketchRow, WRONG_TYPE } from './sketch-command.js';
 import { MAX_PAGES, numberInKey, PAGE_PREFIX } from './sketch.js';
 
 const HEADER_MARK = 'HCSH';
 const ELEMENTS_MARK = 'HCSE';
 const BODY_AT = 5;
-const LENGTHS_BYTES = 8;
 const CHUNK_BYTES = 64 * 1024;
 const BAD_POSITION = 'Invalid position';
 const BAD_PAYLOAD = 'ERR Bad data format';
@@ -52,9 +56,16 @@ export function sketchModule(rows: readonly SketchRow[], own: Omit<SketchKind, '
       return strings;
     },
     load(strings, mutation) {
-      const error = withinBounds(() => (loadAll(kind, strings) ? undefined : BAD_PAYLOAD), undefined);
-      if (error === undefined) sketch.store(mutation);
-      return error;
+      try {
+        for (let i = 0; i < strings.count; i++) {
+          const chunk = verified(strings.at(i));
+          if (chunk === undefined || !(i === 0 ? loadHeader : loadElements)(kind, chunk)) return BAD_PAYLOAD;
+        }
+        if (strings.count === 0 || sketch.hasValidPages?.() === false) return BAD_PAYLOAD;
+      } catch (error) {
+        return messageOf(error);
+      }
+      return void sketch.store(mutation);
     },
   };
 }
@@ -73,7 +84,11 @@ function chunkRows({ prefix, firstId, since }: Required<SketchKind>['chunks']): 
       effect: 'read',
       summary: `Returns a chunk for ${prefix.toUpperCase()}.LOADCHUNK. Iterator 0 starts and ends the scan.`,
       arguments: [ITERATOR],
-      run: scanDump,
+      run({ reply, request }, kind) {
+        const out = new ByteWriter();
+        const next = writeChunk(kind, countArgument(request, 2) ?? refuse(BAD_POSITION), out);
+        writeData(reply, [next, next === 0 ? null : out.written()]);
+      },
     },
     {
       ...shared,
@@ -88,33 +103,19 @@ function chunkRows({ prefix, firstId, since }: Required<SketchKind>['chunks']): 
   ];
 }
 
-function scanDump({ reply, request }: StorageContext, kind: SketchKind): string | void {
-  const cursor = integerArgument(request, 2) ?? -1;
-  if (cursor < 0) return BAD_POSITION;
-  const out = new ByteWriter();
-  const next = writeChunk(kind, cursor, out);
-  reply.arrayHeader(2);
-  reply.integer(next);
-  if (next === 0) reply.nullBulk();
-  else reply.bulk(out.buffer, 0, out.length);
-}
-
 /** A chunk states its own position, so the iterator is only validated. */
-function loadChunk({ reply, request }: StorageContext, kind: SketchKind): string | void {
-  const iterator = integerArgument(request, 2) ?? 0;
-  if (iterator <= 0) return BAD_POSITION;
-  if (iterator > 1 && !kind.sketch.exists) return kind.notFound;
-  const chunk = verified(request.buffer.subarray(request.offsets[3], request.offsets[3] + request.lengths[3]));
-  if (chunk === undefined) return DAMAGED_CHUNK;
-  const isFirst = hasMark(kind, chunk, HEADER_MARK);
-  if (!(isFirst ? loadHeader(kind, chunk) : kind.sketch.exists && loadElements(kind, chunk))) return BAD_CHUNK;
+function loadChunk({ reply, request }: StorageContext, kind: SketchKind): void {
+  const iterator = countArgument(request, 2, 1) ?? refuse(BAD_POSITION);
+  if (iterator > 1 && !kind.sketch.exists) refuse(kind.notFound);
+  const chunk = verified(wordsOf(request)[3]) ?? refuse(DAMAGED_CHUNK);
+  if (!loadHeader(kind, chunk) && !(kind.sketch.exists && loadElements(kind, chunk))) refuse(BAD_CHUNK);
   reply.ok();
 }
 
 /** Puts the open sketch's chunk at a cursor into `out`, and returns the next cursor. Returns 0 if no chunk is left. */
 function writeChunk(kind: SketchKind, cursor: number, out: ByteWriter): number {
   out.reset();
-  out.bytes(latin1Bytes(cursor === 0 ? HEADER_MARK : ELEMENTS_MARK));
+  out.latin1(cursor === 0 ? HEADER_MARK : ELEMENTS_MARK);
   out.u8(kind.type);
   if (cursor === 0) out.bytes(kind.sketch.header);
   const next = cursor === 0 ? 1 : writeElements(kind, cursor - 1, out);
@@ -129,22 +130,12 @@ function writeElements({ sketch }: SketchKind, position: number, out: ByteWriter
   let next = 0;
   let element = rank < elements.count ? elements.at(rank) : undefined;
   for (; element !== undefined && out.length < CHUNK_BYTES; element = elements.next(), rank++) {
-    const { keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength } = element;
-    out.u32(keyLength);
-    out.u32(valueLength);
-    out.bytes(keyBuffer, keyOffset, keyLength);
-    out.bytes(valueBuffer, valueOffset, valueLength);
-    next = 2 + (keyBuffer[keyOffset] === PAGE_PREFIX ? numberInKey(keyBuffer, keyOffset) : MAX_PAGES + rank - pagesEnd);
+    const key = keyOfElement(element);
+    writeString(out, key);
+    writeString(out, valueOfElement(element));
+    next = 2 + (key[0] === PAGE_PREFIX ? numberInKey(key, 0) : MAX_PAGES + rank - pagesEnd);
   }
   return next;
-}
-
-function loadAll(kind: SketchKind, chunks: ByteStrings): boolean {
-  for (let i = 0; i < chunks.count; i++) {
-    const chunk = verified(chunks.at(i));
-    if (chunk === undefined || !(i === 0 ? loadHeader(kind, chunk) : loadElements(kind, chunk))) return false;
-  }
-  return chunks.count > 0 && kind.sketch.hasValidPages();
 }
 
 function loadHeader(kind: SketchKind, chunk: Uint8Array): boolean {
@@ -152,17 +143,10 @@ function loadHeader(kind: SketchKind, chunk: Uint8Array): boolean {
 }
 
 function loadElements(kind: SketchKind, chunk: Uint8Array): boolean {
-  if (!hasMark(kind, chunk, ELEMENTS_MARK)) return false;
-  const view = new DataView(chunk.buffer, chunk.byteOffset);
-  let at = BODY_AT;
-  while (at + LENGTHS_BYTES <= chunk.length) {
-    const keyAt = at + LENGTHS_BYTES;
-    const valueAt = keyAt + view.getUint32(at, true);
-    at = valueAt + view.getUint32(at + 4, true);
-    if (at > chunk.length) return false;
-    if (!kind.sketch.loadElement(chunk.subarray(keyAt, valueAt), chunk.subarray(valueAt, at))) return false;
-  }
-  return at === chunk.length;
+  let isValid = hasMark(kind, chunk, ELEMENTS_MARK);
+  for (const input = new ByteReader(chunk, BODY_AT); isValid && input.remaining > 0;)
+    isValid = unlessMalformed(() => kind.sketch.loadElement(readString(input), readString(input))) === true;
+  return isValid;
 }
 
 function hasMark({ type }: SketchKind, chunk: Uint8Array, mark: string): boolean {

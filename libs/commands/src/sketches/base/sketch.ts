@@ -11,8 +11,9 @@
  * A command works on copies of the pages that it uses, so it sees its own changes, and an error discards them. Only the
  * changed pages are stored and logged.
  */
-import { ByteWriter, copyBytes } from '#libs/foundation/kernel';
+import { ByteWriter, copyBytes, equalBytes } from '#libs/foundation/kernel';
 import type { Element, Mutation, OrderedElements } from '../../context/collections.js';
+import { refuse } from '../../module-types/refusing-command.js';
 
 const HEADER_KEY = Uint8Array.of(0);
 export const PAGE_PREFIX = 2;
@@ -21,42 +22,56 @@ export const MAX_PAGES = 2 ** 32;
 export const FIELD_BYTES = 8;
 /** The pages that one write may use, and that one merge may read. */
 export const MAX_COMMAND_BYTES = 128 * 1024 * 1024;
-/** A read forgets its copies at this size, and a larger buffer is released when the next sketch is opened. */
+/** A read forgets its copies at this size. */
 const RETAINED_BYTES = 256 * 1024;
 /** Most commands use so few pages that a search is faster than a map. */
 const MAX_SEARCHED_PAGES = 16;
 const INITIAL_BYTES = 4096;
+/** No page is longer. */
+const ZEROS = new Uint8Array(512);
 
 export const TOO_MUCH_WORK = `ERR the command would use more than ${MAX_COMMAND_BYTES} bytes of sketches`;
 
-/** Ends a write that has reached a bound, such as {@link MAX_COMMAND_BYTES}. The message is its error reply. */
-export class TooMuchWork extends Error {}
+/** The fields of a header in their stored order, each with the check for a value from a client. */
+export type Fields<Field extends string> = Readonly<Record<Field, (value: number) => boolean>>;
 
 /** One object serves all keys of a type. An open sketch is valid as long as its collection. */
-export abstract class Sketch {
+export abstract class Sketch<Field extends string = never> {
   readonly header: Uint8Array;
+  /** Reads and writes the fields in {@link header}. */
+  readonly head: Record<Field, number>;
   /** The stored elements. Undefined for a missing key, and for a sketch that replaces the stored one. */
   elements: OrderedElements | undefined;
   /** {@link layOut} sets these two. */
   pageBytes = 0;
   pageCount = 0;
   /** The copies of the pages. {@link page} may replace its `buffer` and `view`. */
-  copies = new ByteWriter(INITIAL_BYTES);
-  private readonly fields: DataView;
+  readonly copies = new ByteWriter(INITIAL_BYTES);
   private isWrite = false;
   private isHeaderChanged = false;
   private copyCount = 0;
   /** The page number of each copy, and whether it has changed. */
-  private numbers: number[] = [];
-  private changed: boolean[] = [];
+  private readonly numbers: number[] = [];
+  private readonly changed: boolean[] = [];
   /** The index of each copy beyond the searched ones, by page number. */
   private readonly laterCopies = new Map<number, number>();
   private readonly key = new Uint8Array(PAGE_KEY_BYTES).fill(PAGE_PREFIX);
   private readonly keyView = new DataView(this.key.buffer);
 
-  constructor(fieldCount: number) {
-    this.header = new Uint8Array(fieldCount * FIELD_BYTES);
-    this.fields = new DataView(this.header.buffer);
+  constructor(private readonly fields: Fields<Field>) {
+    const view = new DataView(new ArrayBuffer(Object.keys(fields).length * FIELD_BYTES));
+    this.header = new Uint8Array(view.buffer);
+    // V8 inlines the accessors of a prototype.
+    this.head = Object.create({});
+    for (const [nth, name] of Object.keys(fields).entries()) {
+      Object.defineProperty(Object.getPrototypeOf(this.head), name, {
+        get: () => view.getFloat64(nth * FIELD_BYTES, true),
+        set: (value: number) => {
+          view.setFloat64(nth * FIELD_BYTES, value, true);
+          this.isHeaderChanged = true;
+        },
+      });
+    }
   }
 
   get exists(): boolean {
@@ -73,10 +88,10 @@ export abstract class Sketch {
   }
 
   /** Starts an empty sketch, which replaces any open one. Fields that are left out are 0. */
-  create(fields: readonly number[]): void {
+  create(head: Partial<Record<Field, number>>): void {
     this.begin(undefined, true);
     this.header.fill(0);
-    fields.forEach((value, field) => this.set(field, value));
+    Object.assign(this.head, head);
     this.layOut();
   }
 
@@ -86,18 +101,10 @@ export abstract class Sketch {
     this.begin(undefined, true);
     this.header.set(header);
     this.isHeaderChanged = true;
-    if (!this.hasValidHeader()) return false;
+    const isValid = (Object.keys(this.fields) as Field[]).every((name) => this.fields[name](this.head[name]));
+    if (!isValid || this.hasConsistentHeader?.() === false) return false;
     this.layOut();
     return this.pageCount <= MAX_PAGES;
-  }
-
-  get(field: number): number {
-    return this.fields.getFloat64(field * FIELD_BYTES, true);
-  }
-
-  set(field: number, value: number): void {
-    this.fields.setFloat64(field * FIELD_BYTES, value, true);
-    this.isHeaderChanged = true;
   }
 
   /** Returns the offset of a page in {@link copies}. In a read, it is valid only until the next call. */
@@ -138,7 +145,7 @@ export abstract class Sketch {
       if (!changed[index]) continue;
       const key = this.pageKey(numbers[index]);
       const at = index * pageBytes;
-      if (isZero(buffer, at, pageBytes)) mutation.remove(key, 0, PAGE_KEY_BYTES);
+      if (equalBytes(buffer, at, ZEROS, 0, pageBytes)) mutation.remove(key, 0, PAGE_KEY_BYTES);
       else mutation.put(key, 0, PAGE_KEY_BYTES, buffer, at, pageBytes);
     }
   }
@@ -155,45 +162,37 @@ export abstract class Sketch {
   }
 
   /** Whether the pages of a restored sketch agree with its header. */
-  hasValidPages(): boolean {
-    return true;
-  }
+  hasValidPages?(): boolean;
 
   /** Derives {@link pageBytes}, {@link pageCount} and the type's own state from the header. */
   protected abstract layOut(): void;
 
-  protected abstract hasValidHeader(): boolean;
+  /** Whether valid fields agree with each other. */
+  protected hasConsistentHeader?(): boolean;
 
-  protected isInteger(field: number, least: number, most = Number.MAX_SAFE_INTEGER): boolean {
-    const value = this.get(field);
-    return Number.isInteger(value) && value >= least && value <= most;
-  }
-
-  protected begin(elements: OrderedElements | undefined, isWrite: boolean): void {
+  private begin(elements: OrderedElements | undefined, isWrite: boolean): void {
     this.elements = elements;
     this.isWrite = isWrite;
     this.isHeaderChanged = false;
     this.forgetCopies();
-    if (this.copies.capacity <= 2 * RETAINED_BYTES) return;
-    this.copies = new ByteWriter(INITIAL_BYTES);
-    this.numbers = [];
-    this.changed = [];
   }
 
   private forgetCopies(): void {
-    if (this.copyCount > MAX_SEARCHED_PAGES) this.laterCopies.clear();
+    if (this.copyCount > MAX_SEARCHED_PAGES) {
+      this.laterCopies.clear();
+      this.numbers.length = this.changed.length = 0;
+    }
     this.copyCount = 0;
-    this.copies.length = 0;
+    this.copies.reset();
   }
 
   /** Returns the index of the new copy. */
   private copy(number: number): number {
     const { copies, pageBytes } = this;
     if (!this.isWrite && copies.length >= RETAINED_BYTES) this.forgetCopies();
-    if (copies.length >= MAX_COMMAND_BYTES) throw new TooMuchWork(TOO_MUCH_WORK);
+    if (copies.length >= MAX_COMMAND_BYTES) refuse(TOO_MUCH_WORK);
     const stored = this.elements?.find(this.pageKey(number), 0, PAGE_KEY_BYTES);
-    if (stored === undefined) appendZeros(copies, pageBytes);
-    else copies.bytes(stored.valueBuffer, stored.valueOffset, pageBytes);
+    copies.bytes(stored?.valueBuffer ?? ZEROS, stored?.valueOffset ?? 0, pageBytes);
     const index = this.copyCount++;
     this.numbers[index] = number;
     this.changed[index] = false;
@@ -213,13 +212,8 @@ export function numberInKey(buffer: Uint8Array, offset: number): number {
   return buffer[offset + 1] * 2 ** 24 + ((buffer[offset + 2] << 16) | (buffer[offset + 3] << 8) | buffer[offset + 4]);
 }
 
-/** Returns the offset of the zeros. */
-export function appendZeros(out: ByteWriter, length: number): number {
-  const at = out.length;
-  out.reserve(length);
-  out.length += length;
-  out.buffer.fill(0, at, out.length);
-  return at;
+export function integerIn(least: number, most = Number.MAX_SAFE_INTEGER): (value: number) => boolean {
+  return (value) => Number.isInteger(value) && value >= least && value <= most;
 }
 
 /** Returns the first index for which a monotonic condition holds, or `length`. */
@@ -231,9 +225,4 @@ export function firstWhere(length: number, holds: (index: number) => boolean): n
     else low = middle + 1;
   }
   return low;
-}
-
-function isZero(buffer: Uint8Array, offset: number, length: number): boolean {
-  for (let at = offset; at < offset + length; at++) if (buffer[at] !== 0) return false;
-  return true;
 }

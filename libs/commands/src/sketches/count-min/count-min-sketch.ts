@@ -1,25 +1,22 @@
 /** A count-min sketch (Cormode and Muthukrishnan, 2005) with little-endian u32 counters, which stop at their maximum. */
 import { ByteWriter, viewFor } from '#libs/foundation/kernel';
 import type { Request } from '../../arguments/request.js';
-import { DEPTH, Grid, WIDTH } from '../base/grid.js';
-import { appendZeros, numberInKey } from '../base/sketch.js';
+import { Grid, GRID_FIELDS } from '../base/grid.js';
+import { integerIn, numberInKey } from '../base/sketch.js';
 
-/** The sum of all increments. */
-export const TOTAL = 2;
+/** `count` is the sum of all increments. */
+const FIELDS = { ...GRID_FIELDS, count: integerIn(0) };
 export const MAX_COUNTER = 2 ** 32 - 1;
 const COUNTER_BYTES = 4;
-const SUM_BYTES = 8;
 
-export class CountMinSketch extends Grid {
-  constructor() {
-    super(TOTAL + 1, COUNTER_BYTES);
-  }
+class CountMinSketch extends Grid<'count'> {
+  protected readonly cellBytes = COUNTER_BYTES;
 
   /** Adds to the count of the item in an argument, and returns its estimate. An increment of 0 changes nothing. */
   increment(request: Request, index: number, increment: number): number {
     let estimate = MAX_COUNTER;
     this.beginItem(request, index);
-    for (let row = 0; row < this.depth; row++) {
+    for (let row = 0; row < this.head.depth; row++) {
       const at = this.nextCell();
       const { view } = this.copies;
       const counter = Math.min(view.getUint32(at, true) + increment, MAX_COUNTER);
@@ -28,58 +25,52 @@ export class CountMinSketch extends Grid {
       view.setUint32(at, counter, true);
       this.touch(at);
     }
-    if (increment > 0) this.set(TOTAL, Math.min(this.get(TOTAL) + increment, Number.MAX_SAFE_INTEGER));
+    if (increment > 0) this.head.count = Math.min(this.head.count + increment, Number.MAX_SAFE_INTEGER);
     return estimate;
-  }
-
-  protected override hasValidHeader(): boolean {
-    return super.hasValidHeader() && this.isInteger(TOTAL, 0);
   }
 }
 
-/** A weighted sum of sketches of one size. Weights may be negative, so only the final counters have to be in range. */
-export class WeightedSum {
-  private total = 0;
-  private isExact = true;
-  /** The sums as f64, and the offset of each page's among them. */
-  private readonly sums = new ByteWriter();
-  private readonly offsets = new Map<number, number>();
+export const sketch = new CountMinSketch(FIELDS);
+export const source = new CountMinSketch(FIELDS);
 
-  add(source: CountMinSketch, weight: number): void {
-    this.total = this.sum(this.total, weight * source.get(TOTAL));
-    for (const { keyBuffer, keyOffset, valueBuffer, valueOffset, valueLength } of source.storedPages(0)) {
-      let sumAt = this.offsetOf(numberInKey(keyBuffer, keyOffset), valueLength / COUNTER_BYTES);
-      const [counters, sums] = [viewFor(valueBuffer), this.sums.view];
-      for (let at = valueOffset; at < valueOffset + valueLength; at += COUNTER_BYTES, sumAt += SUM_BYTES)
-        sums.setFloat64(sumAt, this.sum(sums.getFloat64(sumAt), weight * counters.getUint32(at, true)));
-    }
-  }
-
-  /** Replaces an open sketch with the sum. Returns false if a number is out of range. */
-  replace(target: CountMinSketch): boolean {
-    if (!this.isExact || this.total < 0) return false;
-    target.create([target.get(WIDTH), target.get(DEPTH), this.total]);
-    for (const [number, sumsAt] of this.offsets) {
-      const pageAt = target.page(number);
-      target.touch(pageAt);
-      for (let i = 0; i < target.pageBytes / COUNTER_BYTES; i++) {
-        const sum = this.sums.view.getFloat64(sumsAt + i * SUM_BYTES);
-        if (sum < 0 || sum > MAX_COUNTER) return false;
-        target.copies.view.setUint32(pageAt + i * COUNTER_BYTES, sum, true);
+/**
+ * Replaces `sketch` with a weighted sum. `source` must be open while its weight is current. Weights may be negative, so only
+ * the final counters have to be in range. Returns false if one is not.
+ */
+export function storeSum(weights: Iterable<number>): boolean {
+  // Each sum is an f64, which is twice as long as its counter.
+  const [sums, offsets, { pageBytes }] = [new ByteWriter(), new Map<number, number>(), sketch];
+  let count = 0;
+  for (const weight of weights) {
+    count = exactSum(count, weight * source.head.count);
+    for (const { keyBuffer, keyOffset, valueBuffer, valueOffset } of source.storedPages(0)) {
+      const [number, counters] = [numberInKey(keyBuffer, keyOffset), viewFor(valueBuffer)];
+      if (!offsets.has(number)) {
+        offsets.set(number, sums.length);
+        sums.reserve(2 * pageBytes);
+        sums.length += 2 * pageBytes;
       }
+      for (let i = 0, at = offsets.get(number)!; i < pageBytes; i += COUNTER_BYTES, at += 2 * COUNTER_BYTES)
+        sums.view.setFloat64(
+          at,
+          exactSum(sums.view.getFloat64(at), weight * counters.getUint32(valueOffset + i, true)),
+        );
     }
-    return true;
   }
+  sketch.create({ width: sketch.head.width, depth: sketch.head.depth, count });
+  for (const [number, sumsAt] of offsets) {
+    const at = sketch.page(number);
+    sketch.touch(at);
+    for (let i = 0; i < pageBytes; i += COUNTER_BYTES) {
+      const sum = sums.view.getFloat64(sumsAt + 2 * i);
+      if (!(sum >= 0 && sum <= MAX_COUNTER)) return false;
+      sketch.copies.view.setUint32(at + i, sum, true);
+    }
+  }
+  return count >= 0;
+}
 
-  private offsetOf(page: number, counters: number): number {
-    const { sums, offsets } = this;
-    if (offsets.has(page)) return offsets.get(page)!;
-    offsets.set(page, sums.length);
-    return appendZeros(sums, counters * SUM_BYTES);
-  }
-
-  private sum(first: number, second: number): number {
-    this.isExact &&= Number.isSafeInteger(second) && Number.isSafeInteger(first + second);
-    return first + second;
-  }
+/** Returns NaN if the sum may have been rounded. */
+function exactSum(first: number, second: number): number {
+  return Number.isSafeInteger(second) && Number.isSafeInteger(first + second) ? first + second : Number.NaN;
 }

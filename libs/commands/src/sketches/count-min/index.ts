@@ -2,26 +2,17 @@
 import { integerArgument } from '../../arguments/number-arguments.js';
 import { argumentIs } from '../../arguments/request.js';
 import type { StorageContext } from '../../context/storage-context.js';
+import { doubleArgument } from '../../geo/geo-values.js';
 import { writeFields } from '../../module-types/info-fields.js';
 import { type ModuleType, moduleTypeCode } from '../../module-types/module-type.js';
-import { argumentsOf } from '../../module-types/row-arguments.js';
+import { argumentsOf, refuse, WRONG_ARITY } from '../../module-types/refusing-command.js';
 import { word } from '../../table/argument-docs.js';
-import { DEPTH, fitsGrid, GRID_DIFFERENCES, INCREMENTS, PER_ITEM, WIDTH } from '../base/grid.js';
-import {
-  CREATES,
-  doubleArgument,
-  forEachSource,
-  OF_HEADER,
-  perItem,
-  type SketchKind,
-  type SketchRow,
-  WRONG_ARITY,
-} from '../base/sketch-command.js';
+import { fitsGrid, GRID_DIFFERENCES, INCREMENTS, PER_ITEM } from '../base/grid.js';
+import { CREATES, OF_HEADER, perItem, type SketchKind, type SketchRow, sourcesOf } from '../base/sketch-command.js';
 import { sketchModule } from '../base/sketch-module.js';
-import { CountMinSketch, MAX_COUNTER, TOTAL, WeightedSum } from './count-min-sketch.js';
+import { MAX_COUNTER, sketch, source, storeSum } from './count-min-sketch.js';
 
-const sketch = new CountMinSketch();
-const source = new CountMinSketch();
+const { head } = sketch;
 const EXISTS = 'CMS: key already exists';
 const WEIGHTS = { name: 'weight', type: 'integer', multiple: true } as const;
 const INITS = { ...CREATES, refuses: { existing: EXISTS, otherType: EXISTS }, differences: GRID_DIFFERENCES };
@@ -43,10 +34,10 @@ const ROWS: SketchRow[] = [
     summary: 'Creates a count-min sketch whose estimates exceed an error, as a share of the total, with a probability.',
     arguments: argumentsOf('double', 'error', 'probability'),
     run(context) {
-      const [error, probability] = [doubleArgument(context.request, 2), doubleArgument(context.request, 3)];
-      if (!(error > 0 && error < 1)) return 'CMS: invalid overestimation value';
-      if (!(probability > 0 && probability < 1)) return 'CMS: invalid prob value';
-      return create(context, Math.ceil(2 / error), Math.ceil(-Math.log2(probability)));
+      const [error = 0, probability = 0] = [doubleArgument(context.request, 2), doubleArgument(context.request, 3)];
+      if (error <= 0 || error >= 1) refuse('CMS: invalid overestimation value');
+      if (probability <= 0 || probability >= 1) refuse('CMS: invalid prob value');
+      create(context, Math.ceil(2 / error), Math.ceil(-Math.log2(probability)));
     },
   },
   {
@@ -80,8 +71,7 @@ const ROWS: SketchRow[] = [
     id: 2225,
     name: 'cms.info',
     summary: 'Returns the width, depth and total count of a count-min sketch.',
-    run: ({ reply }) =>
-      writeFields(reply, { width: sketch.get(WIDTH), depth: sketch.get(DEPTH), count: sketch.get(TOTAL) }),
+    run: ({ reply }) => writeFields(reply, { width: head.width, depth: head.depth, count: head.count }),
   },
 ];
 
@@ -95,44 +85,45 @@ export const COUNT_MIN_MODULE: ModuleType = sketchModule(ROWS, {
   chunks: { prefix: 'cms', firstId: 2226, since: 'hypercache' },
 });
 
-function create({ reply }: StorageContext, width: number, depth: number): string | void {
-  if (width < 1) return 'CMS: invalid width';
-  if (depth < 1) return 'CMS: invalid depth';
-  if (!fitsGrid(width, depth)) return 'CMS: Insufficient memory to create the key';
-  sketch.create([width, depth]);
+function create({ reply }: StorageContext, width: number, depth: number): void {
+  if (width < 1) refuse('CMS: invalid width');
+  if (depth < 1) refuse('CMS: invalid depth');
+  if (!fitsGrid(width, depth)) refuse('CMS: Insufficient memory to create the key');
+  sketch.create({ width, depth });
   reply.ok();
 }
 
 /** As in Redis, a count that has reached its maximum is an error within the reply. */
-function incrementItems({ reply, request }: StorageContext): string | void {
-  if (request.count % 2 === 1) return WRONG_ARITY;
+function incrementItems({ reply, request }: StorageContext): void {
+  if (request.count % 2 === 1) refuse(WRONG_ARITY);
   reply.arrayHeader(request.count / 2 - 1);
   for (let index = 2; index < request.count; index += 2) {
-    const increment = integerArgument(request, index + 1);
-    if (increment === undefined) return 'CMS: Cannot parse number';
-    if (increment < 0) return 'CMS: Number cannot be negative';
+    const increment = integerArgument(request, index + 1) ?? refuse('CMS: Cannot parse number');
+    if (increment < 0) refuse('CMS: Number cannot be negative');
     const estimate = sketch.increment(request, index, increment);
     if (estimate === MAX_COUNTER) reply.error('CMS: INCRBY overflow');
     else reply.integer(estimate);
   }
 }
 
-function merge(context: StorageContext, kind: SketchKind): string | void {
-  const { reply, request } = context;
-  const count = integerArgument(request, 2);
-  if (count === undefined) return 'CMS: invalid numkeys';
-  if (count < 1) return 'CMS: Number of keys must be positive';
+function merge(context: StorageContext, kind: SketchKind): void {
+  if (!storeSum(weightsOf(context, kind))) refuse('CMS: MERGE overflow');
+  context.reply.ok();
+}
+
+/** Opens each source, and yields its weight. */
+function* weightsOf(context: StorageContext, kind: SketchKind): Generator<number> {
+  const { request } = context;
+  const count = integerArgument(request, 2) ?? refuse('CMS: invalid numkeys');
+  if (count < 1) refuse('CMS: Number of keys must be positive');
   const hasWeights = 3 + count < request.count && argumentIs(request, 3 + count, 'weights');
-  if (hasWeights && request.count !== 4 + 2 * count) return 'CMS: wrong number of keys/weights';
-  if (!hasWeights && request.count !== 3 + count) return 'CMS: wrong number of keys';
-  const sum = new WeightedSum();
-  const error = forEachSource(context, { ...kind, sketch: source }, (index) => {
-    const weight = hasWeights ? integerArgument(request, index + count + 1) : 1;
-    if (weight === undefined) return 'CMS: invalid weight value';
-    if ([WIDTH, DEPTH].some((field) => source.get(field) !== sketch.get(field))) return 'CMS: width/depth is not equal';
-    return sum.add(source, weight);
-  });
-  if (error !== undefined) return error;
-  if (!sum.replace(sketch)) return 'CMS: MERGE overflow';
-  reply.ok();
+  if (hasWeights && request.count !== 4 + 2 * count) refuse('CMS: wrong number of keys/weights');
+  if (!hasWeights && request.count !== 3 + count) refuse('CMS: wrong number of keys');
+  for (const index of sourcesOf(context, kind, source)) {
+    const weight = hasWeights
+      ? (integerArgument(request, index + count + 1) ?? refuse('CMS: invalid weight value'))
+      : 1;
+    if (source.head.width !== head.width || source.head.depth !== head.depth) refuse('CMS: width/depth is not equal');
+    yield weight;
+  }
 }

@@ -8,18 +8,19 @@
 import type { Request } from '../../arguments/request.js';
 import { ItemHash } from '../../bloom/item-hash.js';
 import type { Keyspace } from '../../context/storage-context.js';
-import { MAX_PAGES, numberInKey, Sketch } from '../base/sketch.js';
-
-/** The fields of the header. BUCKETS is their number in the first layer. */
-export const BUCKETS = 0;
-export const BUCKET_SIZE = 1;
-export const MAX_KICKS = 2;
-export const EXPANSION = 3;
-export const LAYERS = 4;
-export const ITEMS = 5;
-export const DELETED = 6;
+import { integerIn, MAX_PAGES, numberInKey, Sketch } from '../base/sketch.js';
 
 export const LIMITS = { capacity: 2 ** 30, bucketSize: 255, kicks: 65_535, expansion: 32_768, layers: 32 } as const;
+const FIELDS = {
+  /** Their number in the first layer. */
+  buckets: integerIn(2, LIMITS.capacity),
+  bucketSize: integerIn(1, LIMITS.bucketSize),
+  kicks: integerIn(1, LIMITS.kicks),
+  expansion: integerIn(0, LIMITS.expansion),
+  layers: integerIn(1, LIMITS.layers),
+  items: integerIn(0),
+  deleted: integerIn(0),
+};
 const MAX_LAYER_BUCKETS = 2 ** 31;
 /** A page has as many buckets as fit in this, or one. */
 const PAGE_BYTES = 64;
@@ -29,32 +30,26 @@ const NOT_FOUND = -1;
 /** The searches of a layer that one compaction makes. */
 const MAX_COMPACTION_SEARCHES = 1_000_000;
 
-export interface CuckooSettings {
-  readonly capacity: number;
-  readonly bucketSize: number;
-  readonly kicks: number;
-  readonly expansion: number;
-}
+export const DEFAULTS = { capacity: 1024, bucketSize: 2, kicks: 20, expansion: 1 };
 
-export class CuckooFilter extends Sketch {
+class CuckooFilter extends Sketch<keyof typeof FIELDS> {
   /** The size of all buckets. */
   bucketBytes = 0;
   private bucketSize = 0;
   private pageBuckets = 0;
-  private layerCount = 0;
   private readonly layerBuckets = new Float64Array(LIMITS.layers);
   private readonly firstPages = new Float64Array(LIMITS.layers);
   private readonly hash = new ItemHash();
   /** The current item. Its first bucket in a layer is the low bits of `home`. */
   private fingerprint = 0;
   private home = 0;
+  /** The progress of a compaction. */
+  private searches = 0;
+  private lastFilledLayer = 0;
 
-  constructor() {
-    super(DELETED + 1);
-  }
-
-  reserve({ capacity, bucketSize, kicks, expansion }: CuckooSettings): void {
-    this.create([powerOfTwo(Math.floor(capacity / bucketSize)), bucketSize, kicks, powerOfTwo(expansion), 1]);
+  reserve({ capacity, bucketSize, kicks, expansion }: typeof DEFAULTS): void {
+    const buckets = powerOfTwo(Math.floor(capacity / bucketSize));
+    this.create({ buckets, bucketSize, kicks, expansion: powerOfTwo(expansion), layers: 1 });
   }
 
   /** Makes an argument the item of the following calls. */
@@ -73,7 +68,7 @@ export class CuckooFilter extends Sketch {
 
   count(): number {
     let count = 0;
-    for (let layer = 0; layer < this.layerCount; layer++)
+    for (let layer = 0; layer < this.head.layers; layer++)
       count += this.countIn(this.bucketAt(layer, this.home)) + this.countIn(this.bucketAt(layer, this.otherBucket()));
     return count;
   }
@@ -81,36 +76,35 @@ export class CuckooFilter extends Sketch {
   /** Returns false if the filter is full and cannot grow. */
   add(keyspace: Keyspace): boolean {
     const isAdded = this.put(this.find(EMPTY)) || this.kick(keyspace) || (this.grow() && this.put(this.find(EMPTY)));
-    if (isAdded) this.set(ITEMS, this.get(ITEMS) + 1);
+    if (isAdded) this.head.items++;
     return isAdded;
   }
 
   remove(): boolean {
     if (!this.put(this.find(this.fingerprint), EMPTY)) return false;
-    this.set(ITEMS, Math.max(0, this.get(ITEMS) - 1));
-    this.set(DELETED, this.get(DELETED) + 1);
+    this.head.items = Math.max(0, this.head.items - 1);
+    this.head.deleted++;
     return true;
   }
 
   /** Moves fingerprints from the last layers to free slots of earlier ones, and drops the layers that become empty. */
   compact(): void {
-    const work = { searches: 0, lastFilledLayer: 0 };
+    this.searches = this.lastFilledLayer = 0;
     // A layer that has received fingerprints is kept, because its stored pages do not show them yet.
-    while (this.layerCount - 1 > work.lastFilledLayer && this.emptyLastLayer(work)) {
-      this.set(LAYERS, this.layerCount - 1);
-      this.layOut();
-    }
-    if (this.get(DELETED) > 0) this.set(DELETED, 0);
+    for (; this.head.layers - 1 > this.lastFilledLayer && this.emptyLastLayer(); this.layOut()) this.head.layers--;
+    if (this.head.deleted > 0) this.head.deleted = 0;
   }
 
   protected override layOut(): void {
-    this.bucketSize = this.get(BUCKET_SIZE);
+    this.bucketSize = this.head.bucketSize;
     this.pageBuckets = Math.max(1, Math.floor(PAGE_BYTES / this.bucketSize));
     this.pageBytes = this.pageBuckets * this.bucketSize;
-    this.layerCount = this.get(LAYERS);
-    this.pageCount = 0;
-    this.bucketBytes = 0;
-    for (let layer = 0, buckets = this.get(BUCKETS); layer < this.layerCount; layer++, buckets *= this.get(EXPANSION)) {
+    this.pageCount = this.bucketBytes = 0;
+    for (
+      let layer = 0, buckets = this.head.buckets;
+      layer < this.head.layers;
+      layer++, buckets *= this.head.expansion
+    ) {
       this.layerBuckets[layer] = buckets;
       this.firstPages[layer] = this.pageCount;
       this.pageCount += Math.ceil(buckets / this.pageBuckets);
@@ -118,19 +112,10 @@ export class CuckooFilter extends Sketch {
     }
   }
 
-  protected override hasValidHeader(): boolean {
-    const [buckets, expansion] = [this.get(BUCKETS), this.get(EXPANSION)];
-    return (
-      this.isInteger(BUCKETS, 2, LIMITS.capacity) &&
-      this.isInteger(BUCKET_SIZE, 1, LIMITS.bucketSize) &&
-      this.isInteger(MAX_KICKS, 1, LIMITS.kicks) &&
-      this.isInteger(EXPANSION, 0, LIMITS.expansion) &&
-      this.isInteger(LAYERS, 1, expansion === 0 ? 1 : LIMITS.layers) &&
-      this.isInteger(ITEMS, 0) &&
-      this.isInteger(DELETED, 0) &&
-      [buckets, expansion].every((value) => value === powerOfTwo(value)) &&
-      buckets * expansion ** (this.get(LAYERS) - 1) <= MAX_LAYER_BUCKETS
-    );
+  protected override hasConsistentHeader(): boolean {
+    const { buckets, expansion, layers } = this.head;
+    const arePowers = buckets === powerOfTwo(buckets) && expansion === powerOfTwo(expansion);
+    return arePowers && integerIn(1, MAX_LAYER_BUCKETS)(buckets * expansion ** (layers - 1));
   }
 
   /** The distance is odd, so an item's two buckets always differ. */
@@ -148,7 +133,7 @@ export class CuckooFilter extends Sketch {
   /** Returns the offset of a slot with this value in the item's buckets, searching the newest layer first. */
   private find(value: number): number {
     let at = NOT_FOUND;
-    for (let layer = this.layerCount - 1; layer >= 0 && at === NOT_FOUND; layer--) at = this.findIn(layer, value);
+    for (let layer = this.head.layers - 1; layer >= 0 && at === NOT_FOUND; layer--) at = this.findIn(layer, value);
     return at;
   }
 
@@ -180,9 +165,9 @@ export class CuckooFilter extends Sketch {
   /** Makes room in the last layer by moving fingerprints to their other buckets. If that fails, all move back. */
   private kick(keyspace: Keyspace): boolean {
     const { home } = this;
-    const layer = this.layerCount - 1;
+    const layer = this.head.layers - 1;
     const path: number[] = [];
-    for (let left = this.get(MAX_KICKS); left > 0; left--) {
+    for (let left = this.head.kicks; left > 0; left--) {
       const at = this.bucketAt(layer, this.home) + keyspace.randomBelow(this.bucketSize);
       path.push(at);
       this.swap(at);
@@ -204,48 +189,45 @@ export class CuckooFilter extends Sketch {
   }
 
   private grow(): boolean {
-    const buckets = this.layerBuckets[this.layerCount - 1] * this.get(EXPANSION);
-    if (buckets === 0 || buckets > MAX_LAYER_BUCKETS || this.layerCount === LIMITS.layers) return false;
+    const buckets = this.layerBuckets[this.head.layers - 1] * this.head.expansion;
+    if (buckets === 0 || buckets > MAX_LAYER_BUCKETS || this.head.layers === LIMITS.layers) return false;
     if (this.pageCount + Math.ceil(buckets / this.pageBuckets) > MAX_PAGES) return false;
-    this.set(LAYERS, this.layerCount + 1);
+    this.head.layers++;
     this.layOut();
     return true;
   }
 
-  private emptyLastLayer(work: CompactionWork): boolean {
-    const firstPage = this.firstPages[this.layerCount - 1];
+  private emptyLastLayer(): boolean {
+    const firstPage = this.firstPages[this.head.layers - 1];
     let isEmpty = true;
     for (const { keyBuffer, keyOffset } of this.storedPages(firstPage)) {
       const number = numberInKey(keyBuffer, keyOffset);
       if (number >= this.pageCount) break;
-      if (work.searches >= MAX_COMPACTION_SEARCHES) return false;
+      if (this.searches >= MAX_COMPACTION_SEARCHES) return false;
       const pageAt = this.page(number);
       for (let slot = 0; slot < this.pageBytes; slot++) {
         this.fingerprint = this.copies.buffer[pageAt + slot];
         this.home = (number - firstPage) * this.pageBuckets + Math.floor(slot / this.bucketSize);
         if (this.fingerprint === EMPTY) continue;
-        if (this.moveToEarlierLayer(work)) this.put(pageAt + slot, EMPTY);
+        if (this.moveToEarlierLayer()) this.put(pageAt + slot, EMPTY);
         else isEmpty = false;
       }
     }
     return isEmpty;
   }
 
-  private moveToEarlierLayer(work: CompactionWork): boolean {
-    for (let layer = 0; layer < this.layerCount - 1; layer++) {
-      work.searches++;
+  private moveToEarlierLayer(): boolean {
+    for (let layer = 0; layer < this.head.layers - 1; layer++) {
+      this.searches++;
       if (!this.put(this.findIn(layer, EMPTY))) continue;
-      work.lastFilledLayer = Math.max(work.lastFilledLayer, layer);
+      this.lastFilledLayer = Math.max(this.lastFilledLayer, layer);
       return true;
     }
     return false;
   }
 }
 
-interface CompactionWork {
-  searches: number;
-  lastFilledLayer: number;
-}
+export const filter = new CuckooFilter(FIELDS);
 
 /** Rounds up to a power of two, except 0. */
 function powerOfTwo(value: number): number {

@@ -1,28 +1,17 @@
 /** The CF commands. Their errors are those of Redis, most of which have no code. */
 import { integerArgument } from '../../arguments/number-arguments.js';
 import { argumentIs } from '../../arguments/request.js';
-import { ITEM, ITEMS as ITEM_LIST, NOT_FOUND } from '../../bloom/bloom-type.js';
+import { ITEM, ITEMS, NOT_FOUND } from '../../bloom/bloom-type.js';
 import type { StorageContext } from '../../context/storage-context.js';
 import { writeFields } from '../../module-types/info-fields.js';
 import { type ModuleType, moduleTypeCode } from '../../module-types/module-type.js';
+import { refuse, WRONG_ARITY } from '../../module-types/refusing-command.js';
 import { word } from '../../table/argument-docs.js';
-import { CREATES, OF_HEADER, perItem, type SketchRow, WRONG_ARITY, WRONG_TYPE } from '../base/sketch-command.js';
+import { CREATES, OF_HEADER, perItem, type SketchRow, WRONG_TYPE } from '../base/sketch-command.js';
 import { sketchModule } from '../base/sketch-module.js';
-import {
-  BUCKET_SIZE,
-  BUCKETS,
-  CuckooFilter,
-  type CuckooSettings,
-  DELETED,
-  EXPANSION,
-  ITEMS,
-  LAYERS,
-  LIMITS,
-  MAX_KICKS,
-} from './cuckoo-filter.js';
+import { DEFAULTS, filter, LIMITS } from './cuckoo-filter.js';
 
-const filter = new CuckooFilter();
-const DEFAULTS: CuckooSettings = { capacity: 1024, bucketSize: 2, kicks: 20, expansion: 1 };
+const { head } = filter;
 /** In the order in which Redis checks them. */
 const OPTIONS = [
   { token: 'MAXITERATIONS', setting: 'kicks', least: 1 },
@@ -44,7 +33,7 @@ const INSERTS = {
     { name: 'capacity', type: 'integer', token: 'CAPACITY', optional: true },
     word('NOCREATE', { optional: true }),
     word('ITEMS'),
-    ITEM_LIST,
+    ITEMS,
   ],
 } as const;
 /** As in Redis, a key of another type has no items. */
@@ -153,13 +142,13 @@ const ROWS: SketchRow[] = [
     run: ({ reply }) =>
       writeFields(reply, {
         Size: filter.header.length + filter.bucketBytes,
-        'Number of buckets': filter.get(BUCKETS),
-        'Number of filters': filter.get(LAYERS),
-        'Number of items inserted': filter.get(ITEMS),
-        'Number of items deleted': filter.get(DELETED),
-        'Bucket size': filter.get(BUCKET_SIZE),
-        'Expansion rate': filter.get(EXPANSION),
-        'Max iterations': filter.get(MAX_KICKS),
+        'Number of buckets': head.buckets,
+        'Number of filters': head.layers,
+        'Number of items inserted': head.items,
+        'Number of items deleted': head.deleted,
+        'Bucket size': head.bucketSize,
+        'Expansion rate': head.expansion,
+        'Max iterations': head.kicks,
       }),
   },
   {
@@ -170,9 +159,8 @@ const ROWS: SketchRow[] = [
     complexity: PER_LAYER,
     run: ({ reply }) =>
       reply.bulkText(
-        `bktsize:${filter.get(BUCKET_SIZE)} buckets:${filter.get(BUCKETS)} items:${filter.get(ITEMS)} ` +
-          `deletes:${filter.get(DELETED)} filters:${filter.get(LAYERS)} max_iterations:${filter.get(MAX_KICKS)} ` +
-          `expansion:${filter.get(EXPANSION)}`,
+        `bktsize:${head.bucketSize} buckets:${head.buckets} items:${head.items} deletes:${head.deleted} ` +
+          `filters:${head.layers} max_iterations:${head.kicks} expansion:${head.expansion}`,
       ),
   },
 ];
@@ -188,24 +176,22 @@ export const CUCKOO_MODULE: ModuleType = sketchModule(ROWS, {
 });
 
 /** As in Redis, unknown options are ignored. */
-function reserve({ reply, request }: StorageContext): string | void {
-  if (request.count % 2 === 0) return WRONG_ARITY;
-  const capacity = integerArgument(request, 2);
-  if (capacity === undefined) return BAD_CAPACITY;
+function reserve({ reply, request }: StorageContext): void {
+  if (request.count % 2 === 0) refuse(WRONG_ARITY);
+  const capacity = integerArgument(request, 2) ?? refuse(BAD_CAPACITY);
   const settings = { ...DEFAULTS, capacity };
   for (const { token, setting, least } of OPTIONS) {
     let index = 3;
     while (index < request.count && !argumentIs(request, index, token.toLowerCase())) index += 2;
     if (index === request.count) continue;
-    const value = integerArgument(request, index + 1);
-    if (value === undefined) return `Couldn't parse ${token}`;
+    const value = integerArgument(request, index + 1) ?? refuse(`Couldn't parse ${token}`);
     if (value < least || value > LIMITS[setting])
-      return `${token}: value must be in the range [${least}, ${LIMITS[setting]}]`;
+      refuse(`${token}: value must be in the range [${least}, ${LIMITS[setting]}]`);
     settings[setting] = value;
   }
   if (capacity < 2 * settings.bucketSize || capacity > LIMITS.capacity)
-    return `Capacity must be in the range [2 * BUCKETSIZE, ${LIMITS.capacity}]`;
-  if (filter.exists) return 'ERR item exists';
+    refuse(`Capacity must be in the range [2 * BUCKETSIZE, ${LIMITS.capacity}]`);
+  if (filter.exists) refuse('ERR item exists');
   filter.reserve(settings);
   reply.ok();
 }
@@ -214,30 +200,29 @@ function replyExists({ reply, request }: StorageContext, index: number): void {
   reply.boolean(filter.exists && filter.select(request, index).has());
 }
 
-function add({ keyspace, reply, request }: StorageContext, skipsKnown: boolean): string | void {
+function add({ keyspace, reply, request }: StorageContext, skipsKnown: boolean): void {
   if (!filter.exists) filter.reserve(DEFAULTS);
   filter.select(request, 2);
   const isSkipped = skipsKnown && filter.has();
   if (!isSkipped && !filter.add(keyspace))
-    return filter.get(EXPANSION) === 0 ? 'Filter is full' : 'Maximum expansions reached';
+    refuse(head.expansion === 0 ? 'Filter is full' : 'Maximum expansions reached');
   reply.boolean(!isSkipped);
 }
 
-function insert({ keyspace, reply, request }: StorageContext, skipsKnown: boolean): string | void {
-  let capacity: number | undefined = DEFAULTS.capacity;
+function insert({ keyspace, reply, request }: StorageContext, skipsKnown: boolean): void {
+  let { capacity } = DEFAULTS;
   let creates = true;
   let index = 2;
   for (; index < request.count && !argumentIs(request, index, 'items'); index++) {
     if (argumentIs(request, index, 'nocreate')) creates = false;
-    else if (!argumentIs(request, index, 'capacity')) return 'Unknown argument received';
-    else if (++index === request.count) return WRONG_ARITY;
-    else capacity = integerArgument(request, index);
-    if (capacity === undefined) return BAD_CAPACITY;
+    else if (!argumentIs(request, index, 'capacity')) refuse('Unknown argument received');
+    else if (++index === request.count) refuse(WRONG_ARITY);
+    else capacity = integerArgument(request, index) ?? refuse(BAD_CAPACITY);
     if (capacity < 2 * DEFAULTS.bucketSize || capacity > LIMITS.capacity)
-      return `Capacity must be in the range [cf-bucket-size * 2, ${LIMITS.capacity}]`;
+      refuse(`Capacity must be in the range [cf-bucket-size * 2, ${LIMITS.capacity}]`);
   }
-  if (++index >= request.count) return WRONG_ARITY;
-  if (!filter.exists && !creates) return NOT_FOUND;
+  if (++index >= request.count) refuse(WRONG_ARITY);
+  if (!filter.exists && !creates) refuse(NOT_FOUND);
   if (!filter.exists) filter.reserve({ ...DEFAULTS, capacity });
   reply.arrayHeader(request.count - index);
   for (; index < request.count; index++) {

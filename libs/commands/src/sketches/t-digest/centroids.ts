@@ -54,11 +54,11 @@ export class Centroids {
 
   /** The list must not be empty, as for the following methods. */
   valueAt(position: number): number {
-    const next = firstWhere(this.length, (i) => this.lastPositionOf(i) > position);
+    const next = firstWhere(this.length, (i) => this.edgeOf(i, 1) > position);
     if (next === this.length) return this.means[next - 1];
-    const to = this.firstPositionOf(next);
+    const to = this.edgeOf(next, 0);
     if (next === 0 || position >= to) return this.means[next];
-    const from = this.lastPositionOf(next - 1);
+    const from = this.edgeOf(next - 1, 1);
     return between(this.means[next - 1], this.means[next], (position - from) / (to - from));
   }
 
@@ -73,7 +73,7 @@ export class Centroids {
     // Halving keeps a huge difference finite.
     const scale = Number.isFinite(means[next] - means[next - 1]) ? 1 : 0.5;
     const share = (scale * value - scale * means[next - 1]) / (scale * means[next] - scale * means[next - 1]);
-    return between(this.lastPositionOf(next - 1), this.firstPositionOf(next), share);
+    return between(this.edgeOf(next - 1, 1), this.edgeOf(next, 0), share);
   }
 
   /** Estimates the mean of the observations between two different positions. */
@@ -88,12 +88,9 @@ export class Centroids {
     return sum / ((to - from) * scale);
   }
 
-  private firstPositionOf(i: number): number {
-    return this.starts[i] + (this.weights[i] === 1 ? 0 : this.weights[i] / 2);
-  }
-
-  private lastPositionOf(i: number): number {
-    return this.starts[i] + (this.weights[i] === 1 ? 1 : this.weights[i] / 2);
+  /** The first (0) or last (1) position at which a centroid has its own value. */
+  private edgeOf(i: number, side: 0 | 1): number {
+    return this.starts[i] + (this.weights[i] === 1 ? side : this.weights[i] / 2);
   }
 }
 

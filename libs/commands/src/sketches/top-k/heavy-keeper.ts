@@ -8,14 +8,16 @@ import { latin1Text } from '#libs/foundation/kernel';
 import type { Request } from '../../arguments/request.js';
 import type { Mutation } from '../../context/collections.js';
 import type { Keyspace, StorageContext } from '../../context/storage-context.js';
-import { Grid } from '../base/grid.js';
-import { numberInKey, TooMuchWork } from '../base/sketch.js';
+import { refuse } from '../../module-types/refusing-command.js';
+import { Grid, GRID_FIELDS } from '../base/grid.js';
+import { integerIn, numberInKey } from '../base/sketch.js';
 import { COUNT_BYTES, ITEM_PREFIX, TopList } from './top-list.js';
 
-export const K = 2;
-export const DECAY = 3;
-export const MAX_K = 2 ** 31 - 1;
-const CELL_BYTES = 8;
+export const FIELDS = {
+  ...GRID_FIELDS,
+  k: integerIn(1, 2 ** 31 - 1),
+  decay: (value: number) => value > 0 && value <= 1,
+};
 const COUNT_AT = 4;
 const MAX_COUNT = 2 ** 32 - 1;
 const RANDOM_STEPS = 2 ** 30;
@@ -23,21 +25,18 @@ const RANDOM_STEPS = 2 ** 30;
 const MAX_DECAY_DRAWS = 2 ** 21;
 const TOO_MUCH_DECAY = `ERR the command would take more than ${MAX_DECAY_DRAWS} steps to decay counters: use fewer items or smaller increments`;
 
-export class HeavyKeeper extends Grid {
+export class HeavyKeeper extends Grid<'k' | 'decay'> {
   readonly list = new TopList();
+  protected readonly cellBytes = 8;
   private fingerprint = 0;
   private draws = 0;
-
-  constructor() {
-    super(DECAY + 1, CELL_BYTES);
-  }
 
   /** Counts the item in an argument. Returns the item that it has expelled from the list, if any. */
   add({ keyspace, request }: StorageContext, index: number, increment: number): string | undefined {
     if (increment === 0) return undefined;
     let estimate = 0;
     this.beginItem(request, index);
-    for (let row = 0; row < this.depth; row++)
+    for (let row = 0; row < this.head.depth; row++)
       estimate = Math.max(estimate, this.addTo(this.nextCell(), increment, keyspace));
     return estimate < this.list.leastCount ? undefined : this.list.offer(itemOf(request, index), estimate);
   }
@@ -46,7 +45,7 @@ export class HeavyKeeper extends Grid {
   count(request: Request, index: number): number {
     let estimate = this.list.storedCountOf(itemOf(request, index));
     this.beginItem(request, index);
-    for (let row = 0; row < this.depth; row++) {
+    for (let row = 0; row < this.head.depth; row++) {
       const at = this.nextCell();
       const { view } = this.copies;
       if (view.getUint32(at, true) === this.fingerprint)
@@ -71,11 +70,7 @@ export class HeavyKeeper extends Grid {
   protected override layOut(): void {
     super.layOut();
     this.draws = 0;
-    this.list.open(this.elements, this.get(K));
-  }
-
-  protected override hasValidHeader(): boolean {
-    return super.hasValidHeader() && this.isInteger(K, 1, MAX_K) && isDecay(this.get(DECAY));
+    this.list.open(this.elements, this.head.k);
   }
 
   protected override beginItem(request: Request, index: number): void {
@@ -90,10 +85,10 @@ export class HeavyKeeper extends Grid {
     let count = before;
     let left = increment;
     if (count > 0 && view.getUint32(at, true) !== this.fingerprint) {
-      const decay = this.get(DECAY);
+      const { decay } = this.head;
       // One random number decides a whole run of failed or of successful attempts, and the attempt that ends it.
       while (count > 0 && left > 0) {
-        if (left < increment) this.countDraw();
+        if (left < increment && ++this.draws > MAX_DECAY_DRAWS) refuse(TOO_MUCH_DECAY);
         const chance = decay ** count;
         const random = (keyspace.randomBelow(RANDOM_STEPS) + 0.5) / RANDOM_STEPS;
         if (random < chance) {
@@ -119,10 +114,6 @@ export class HeavyKeeper extends Grid {
     this.touch(at);
     return count;
   }
-
-  private countDraw(): void {
-    if (++this.draws > MAX_DECAY_DRAWS) throw new TooMuchWork(TOO_MUCH_DECAY);
-  }
 }
 
 /** Returns how many attempts the next decrement takes, for a random number that makes the first one fail. */
@@ -139,10 +130,6 @@ function decrementsInRow(decay: number, count: number, random: number): number {
   if (exponent >= (count * (count + 1)) / 2) return count;
   const linear = 2 * count + 1;
   return Math.max(1, Math.floor((4 * exponent) / (linear + Math.sqrt(Math.max(0, linear ** 2 - 8 * exponent)))));
-}
-
-export function isDecay(value: number): boolean {
-  return value > 0 && value <= 1;
 }
 
 export function itemOf({ buffer, offsets, lengths }: Request, index: number): string {

@@ -1,21 +1,23 @@
 /** The TOPK commands, with the errors of Redis. */
 import { integerArgument } from '../../arguments/number-arguments.js';
 import { argumentIs } from '../../arguments/request.js';
-import { moveHeaderBefore } from '../../context/replies.js';
+import { countArgument } from '../../collection/collection-arguments.js';
+import { writeData } from '../../context/reply-data.js';
 import type { StorageContext } from '../../context/storage-context.js';
+import { doubleArgument } from '../../geo/geo-values.js';
 import { writeFields } from '../../module-types/info-fields.js';
 import { type ModuleType, moduleTypeCode } from '../../module-types/module-type.js';
-import { argumentsOf } from '../../module-types/row-arguments.js';
+import { argumentsOf, refuse, WRONG_ARITY } from '../../module-types/refusing-command.js';
 import { word } from '../../table/argument-docs.js';
-import { DEPTH, fitsGrid, GRID_DIFFERENCES, INCREMENTS, PER_ITEM, WIDTH } from '../base/grid.js';
-import { CREATES, doubleArgument, OF_HEADER, perItem, type SketchRow, WRONG_ARITY } from '../base/sketch-command.js';
+import { fitsGrid, GRID_DIFFERENCES, INCREMENTS, PER_ITEM } from '../base/grid.js';
+import { CREATES, OF_HEADER, perItem, type SketchRow } from '../base/sketch-command.js';
 import { sketchModule } from '../base/sketch-module.js';
-import { DECAY, HeavyKeeper, isDecay, itemOf, K, MAX_K } from './heavy-keeper.js';
+import { FIELDS, HeavyKeeper, itemOf } from './heavy-keeper.js';
 
-const sketch = new HeavyKeeper();
-const DEFAULT_SHAPE = [8, 7, 0.9] as const;
+const sketch = new HeavyKeeper(FIELDS);
 const SHAPE = [...argumentsOf('integer', 'width', 'depth'), ...argumentsOf('double', 'decay')];
 const MAX_INCREMENT = 100_000;
+const BAD_INCREMENT = 'TopK: increment must be an integer greater or equal to 0 and smaller or equal to 100,000';
 const EXISTS = 'TopK: key already exists';
 
 const ROWS: SketchRow[] = [
@@ -35,7 +37,7 @@ const ROWS: SketchRow[] = [
     name: 'topk.add',
     summary: 'Counts items, and returns for each one the item that it has expelled from the Top-K list, or nil.',
     complexity: PER_ITEM,
-    ...perItem('update', (context, index) => add(context, index, 1)),
+    ...perItem('update', (context, index) => writeData(context.reply, sketch.add(context, index, 1) ?? null)),
   },
   {
     id: 2242,
@@ -74,13 +76,10 @@ const ROWS: SketchRow[] = [
     id: 2246,
     name: 'topk.info',
     summary: 'Returns the length, width, depth and decay with which a Top-K list was created.',
-    run: ({ reply }) =>
-      writeFields(reply, {
-        k: sketch.get(K),
-        width: sketch.get(WIDTH),
-        depth: sketch.get(DEPTH),
-        decay: () => reply.score(sketch.get(DECAY)),
-      }),
+    run({ reply }) {
+      const { k, width, depth, decay } = sketch.head;
+      writeFields(reply, { k, width, depth, decay: () => reply.score(decay) });
+    },
   },
 ];
 
@@ -94,55 +93,36 @@ export const TOP_K_MODULE: ModuleType = sketchModule(ROWS, {
   chunks: { prefix: 'topk', firstId: 2247, since: 'hypercache' },
 });
 
-function reserve({ reply, request }: StorageContext): string | void {
-  if (request.count !== 3 && request.count !== 6) return WRONG_ARITY;
+function reserve({ reply, request }: StorageContext): void {
+  if (request.count !== 3 && request.count !== 6) refuse(WRONG_ARITY);
   const k = integerArgument(request, 2) ?? 0;
-  if (k < 1 || k > MAX_K) return 'TopK: invalid k';
-  const [width, depth, decay] =
-    request.count === 3
-      ? DEFAULT_SHAPE
-      : [integerArgument(request, 3) ?? 0, integerArgument(request, 4) ?? 0, doubleArgument(request, 5)];
-  if (width < 1) return 'TopK: invalid width';
-  if (depth < 1) return 'TopK: invalid depth';
-  if (!isDecay(decay)) return "TopK: invalid decay value. must be '<= 1' & '> 0'";
-  if (!fitsGrid(width, depth)) return 'ERR Insufficient memory to create topk data structure';
-  sketch.create([width, depth, k, decay]);
+  if (!FIELDS.k(k)) refuse('TopK: invalid k');
+  const hasShape = request.count === 6;
+  const width = hasShape ? (countArgument(request, 3, 1) ?? refuse('TopK: invalid width')) : 8;
+  const depth = hasShape ? (countArgument(request, 4, 1) ?? refuse('TopK: invalid depth')) : 7;
+  const decay = hasShape ? (doubleArgument(request, 5) ?? 0) : 0.9;
+  if (!FIELDS.decay(decay)) refuse("TopK: invalid decay value. must be '<= 1' & '> 0'");
+  if (!fitsGrid(width, depth)) refuse('ERR Insufficient memory to create topk data structure');
+  sketch.create({ width, depth, k, decay });
   reply.ok();
 }
 
-function add(context: StorageContext, index: number, increment: number): void {
-  const expelled = sketch.add(context, index, increment);
-  if (expelled === undefined) context.reply.nullBulk();
-  else context.reply.bulkText(expelled);
-}
-
 /** As in Redis, an invalid increment ends the reply with an error, and the items before it stay. */
-function incrementItems(context: StorageContext): string | void {
+function incrementItems(context: StorageContext): void {
   const { reply, request } = context;
-  if (request.count % 2 === 1) return WRONG_ARITY;
-  const start = reply.length;
-  let replies = 0;
-  for (let index = 2; index < request.count; index += 2) {
-    const increment = integerArgument(request, index + 1) ?? -1;
-    replies++;
-    if (increment < 0 || increment > MAX_INCREMENT) {
-      reply.error('TopK: increment must be an integer greater or equal to 0 and smaller or equal to 100,000');
-      break;
-    }
-    add(context, index, increment);
-  }
-  const end = reply.length;
-  reply.arrayHeader(replies);
-  moveHeaderBefore(reply, start, end);
+  if (request.count % 2 === 1) refuse(WRONG_ARITY);
+  let end = 2;
+  while (end < request.count && (countArgument(request, end + 1) ?? Infinity) <= MAX_INCREMENT) end += 2;
+  reply.arrayHeader(end < request.count ? end / 2 : end / 2 - 1);
+  for (let index = 2; index < end; index += 2)
+    writeData(reply, sketch.add(context, index, integerArgument(request, index + 1)!) ?? null);
+  if (end < request.count) reply.error(BAD_INCREMENT);
 }
 
-function list({ reply, request }: StorageContext): string | void {
-  if (request.count > 3) return WRONG_ARITY;
+function list({ reply, request }: StorageContext): void {
+  if (request.count > 3) refuse(WRONG_ARITY);
   const hasCounts = request.count === 3;
-  if (hasCounts && !argumentIs(request, 2, 'withcount')) return 'WITHCOUNT keyword expected';
-  reply.arrayHeader(sketch.list.length * (hasCounts ? 2 : 1));
-  for (const [item, count] of sketch.list.ranking()) {
-    reply.bulk(item);
-    if (hasCounts) reply.integer(count);
-  }
+  if (hasCounts && !argumentIs(request, 2, 'withcount')) refuse('WITHCOUNT keyword expected');
+  const ranking = sketch.list.ranking();
+  writeData(reply, hasCounts ? ranking.flat() : ranking.map(([item]) => item));
 }

@@ -58,18 +58,12 @@ export class TopList {
   }
 
   /** The stored items and their counts, from the highest down. */
-  *ranking(): Generator<readonly [item: Uint8Array, count: number]> {
-    const elements = this.elements!;
-    for (let left = this.storedCount; left > 0; left--) {
-      const { keyBuffer, keyOffset, keyLength } = (
-        left === this.storedCount ? elements.at(left) : elements.previous()
-      )!;
-      yield [keyBuffer.subarray(keyOffset + ITEM_AT, keyOffset + keyLength), numberInKey(keyBuffer, keyOffset)];
-    }
-  }
-
-  get length(): number {
-    return this.storedCount;
+  ranking(): [item: Uint8Array, count: number][] {
+    const { elements, storedCount } = this;
+    return Array.from({ length: storedCount }, (_, nth) => {
+      const { keyBuffer, keyOffset, keyLength } = (nth === 0 ? elements!.at(storedCount) : elements!.previous())!;
+      return [keyBuffer.subarray(keyOffset + ITEM_AT, keyOffset + keyLength), numberInKey(keyBuffer, keyOffset)];
+    });
   }
 
   /** Raises an item's count, or lets it take the place of an item whose count is not higher. Returns that item. */
