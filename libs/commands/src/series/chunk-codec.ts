@@ -12,7 +12,7 @@
  * A sample follows the previous one after the same interval. If it does not, its tag is 225, 227 or 229, and the new interval
  * comes first, as a varint. Signed numbers are in zigzag form. The first timestamp is stored outside the chunk.
  */
-import type { ByteWriter } from '#libs/foundation/kernel';
+import { type ByteWriter, viewFor } from '#libs/foundation/kernel';
 
 const CHANGE = 224;
 const DIGITS = 226;
@@ -118,13 +118,14 @@ let position = 0;
 export function decodeChunk(buffer: Uint8Array, offset: number, length: number, firstTime: number, out: Samples): void {
   out.reserve(length);
   const { times, values } = out;
+  const view = viewFor(buffer);
   let { count } = out;
   let time = +firstTime;
   let interval = 0;
   // The last value is their quotient. One without a short decimal form has the power 1.
   let digits = 0;
   let power = 1;
-  for (let at = offset, end = offset + length; at < end; count++) {
+  for (let at = offset, end = offset + length; at < end;) {
     const tag = buffer[at++];
     if (tag < CHANGE) digits -= NEGATED_CHANGES[tag];
     else {
@@ -136,7 +137,20 @@ export function decodeChunk(buffer: Uint8Array, offset: number, length: number, 
       at = position + (tag >= RAW ? 8 : 0);
     }
     times[count] = time += interval;
-    values[count] = digits / power;
+    values[count++] = digits / power;
+    // Most samples are small changes. Four at a time, in a loop without calls, they take half as long.
+    for (; at + 4 <= end; at += 4, count += 4) {
+      const tags = view.getInt32(at, true);
+      if ((tags & 0x80808080) !== 0) break;
+      times[count] = time += interval;
+      values[count] = (digits -= NEGATED_CHANGES[tags & 0x7f]) / power;
+      times[count + 1] = time += interval;
+      values[count + 1] = (digits -= NEGATED_CHANGES[(tags >> 8) & 0x7f]) / power;
+      times[count + 2] = time += interval;
+      values[count + 2] = (digits -= NEGATED_CHANGES[(tags >> 16) & 0x7f]) / power;
+      times[count + 3] = time += interval;
+      values[count + 3] = (digits -= NEGATED_CHANGES[tags >> 24]) / power;
+    }
   }
   out.count = count;
 }

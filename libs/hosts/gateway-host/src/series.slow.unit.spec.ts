@@ -400,6 +400,19 @@ describe('a long series', () => {
     expect(rig.run('MEMORY USAGE s')[0]).toBeLessThan(2 * COUNT);
   });
 
+  it('sums small and large changes exactly as their samples add up in order', () => {
+    const values = range(1_500, (i) =>
+      i % 301 === 300 ? Number.NaN : (2_000 + ((i * i) % 61) + (i % 23 === 0 ? 50 : 0)) / 100,
+    );
+    const times = values.map((_, i) => 1.7e12 + 1000 * i + (i > 700 ? 1 : 0));
+    rig.run('TS.CREATE w', ['TS.MADD', ...values.flatMap((value, i) => ['w', `${times[i]}`, `${value}`])]);
+    const [samples, sums] = rig.run('TS.RANGE w - +', 'TS.RANGE w - + AGGREGATION sum 250000');
+    expect(samples).toEqual(values.map((value, i) => [times[i], `${value}`]));
+    const sumOf = (nth: number) =>
+      values.slice(250 * nth, 250 * nth + 250).reduce((sum, value) => sum + (value || 0), 0);
+    expect(sums).toEqual(range(6, (nth) => [1.7e12 + 250_000 * nth, `${sumOf(nth)}`]));
+  });
+
   it('is transferred in pieces', () => {
     let pieces = 0;
     for (
