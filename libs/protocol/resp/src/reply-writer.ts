@@ -80,6 +80,8 @@ export class ReplyWriter extends ByteWriter {
   }
 
   integer(value: number | bigint): void {
+    if (typeof value === 'number' && value > MAX_UINT32 && Number.isSafeInteger(value))
+      return this.longNumber(COLON, value);
     if (typeof value !== 'number' || value > MAX_UINT32 || value < -MAX_UINT32) return this.line(COLON, String(value));
     this.reserve(HEADER_BYTES);
     if (value >= 0) return this.header(COLON, value);
@@ -243,13 +245,17 @@ export class ReplyWriter extends ByteWriter {
     this.length = at;
   }
 
-  /** Times in milliseconds are common scores, so they too are written without creating a string. */
   private longScore(value: number): void {
     if (value < BILLION || !Number.isSafeInteger(value)) return this.double(formatScore(value));
+    this.longNumber(this.version === 3 ? COMMA : DOLLAR, value);
+  }
+
+  /** Times in milliseconds are common, so they too are written without creating a string. */
+  private longNumber(type: number, value: number): void {
     const high = Math.floor(value / BILLION);
     const highDigits = digitCount(high);
     this.reserve(3 * HEADER_BYTES);
-    if (this.version === 3) this.buffer[this.length++] = COMMA;
+    if (type !== DOLLAR) this.buffer[this.length++] = type;
     else this.header(DOLLAR, highDigits + BILLION_DIGITS);
     const at = this.length;
     this.digits(at, high, highDigits);

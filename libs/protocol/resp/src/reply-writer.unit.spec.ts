@@ -22,6 +22,13 @@ describe('ReplyWriter', () => {
     expect(textOf(reply)).toBe(expected);
   });
 
+  it('writes integers of any size', () => {
+    const numbers = [0, -1, 2 ** 32 - 1, 2 ** 32, 5e9 + 7, 1766766000123, 9e15 - 1, 2 ** 53 - 1, 2 ** 53, -(2 ** 40)];
+    const reply = new ReplyWriter();
+    for (const number of numbers) reply.integer(number);
+    expect(textOf(reply)).toBe(numbers.map((number) => `:${number}\r\n`).join(''));
+  });
+
   it('writes pairs of numbers of any size', () => {
     const numbers = [0, 9, 10, 1e9 - 1, 1e9, 1e9 + 7, 2 ** 32 - 1, 2 ** 32, 1766766000123, 9e15 - 1, 2 ** 53 - 1];
     for (const first of numbers) {
