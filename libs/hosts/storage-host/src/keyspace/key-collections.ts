@@ -1,5 +1,5 @@
 /** Opens the collections of key arguments, and admits and applies their mutations. */
-import { ABSENT, type Collection, dropReply, type EntryRef, type Mutation } from '#libs/commands';
+import { ABSENT, type Collection, dropReply, type EntryRef, type Mutation, SERIES_TYPE } from '#libs/commands';
 import { type CollectionType, EntryView, VALUE_TYPE } from '#libs/data/engine';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { CollectionWriter } from './collection-writer.js';
@@ -110,6 +110,8 @@ export class KeyCollections {
 
   private openNext(type: CollectionType, entry: EntryView): Collection {
     const { engine } = this.scope.store;
+    // A command uses one series at a time, so a TS.MADD needs no collection for each of its samples.
+    if (type === SERIES_TYPE) return engine.collections.open(0, type, entry);
     if (entry.isCompressed && this.openCount < this.keptCount) engine.compression?.plain.keep(entry);
     return engine.collections.open(this.openCount++, type, entry);
   }
