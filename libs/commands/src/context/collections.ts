@@ -152,6 +152,8 @@ export interface CollectionAccess {
   /** Whether the store's change feed shows what changes in its collections. */
   hasCompleteFeed(): boolean;
   hasHistory(): boolean;
+  /** Whether a user may read the first key, and may write the second without reading it. */
+  isWriteOnlyForReaders(key: Uint8Array, other: Uint8Array): boolean;
   /** Opens a key for a read, as `lookup` does. A hash shows no expired fields. Returns undefined if the key has another type. */
   readCollection(keyIndex: number, type: CollectionType): Collection | undefined;
   /** Opens a key for a write, as `lookupForWrite` does. Returns undefined if the key has another type. */

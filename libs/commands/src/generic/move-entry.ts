@@ -20,6 +20,10 @@ export function moveEntry(context: StorageContext, success: Uint8Array): Outcome
   const { keyspace, reply } = context;
   const ref = keyspace.lookupForWrite(1);
   const followUps = followUpsOfRename(context, ref);
+  if (typeof followUps === 'string') {
+    reply.error(followUps);
+    return 'done';
+  }
   if (followUps.length > 0 && !context.isInTransaction) return 'needs-transaction';
   if (!keyspace.move(1, ref, 2, context.database)) return 'done';
   beginFollowUps(reply, followUps);

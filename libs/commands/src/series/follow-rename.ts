@@ -10,12 +10,18 @@ import { series } from './series.js';
 
 const NONE: readonly Words[] = [];
 
-/** Returns the follow-ups for renaming key 1, which is this entry, to key 2. */
-export function followUpsOfRename({ keyspace, request }: StorageContext, ref: EntryRef): readonly Words[] {
+/** The rule would show that user the samples that others add under the new name. */
+const WRITE_ONLY =
+  'ERR TSDB: a user that may read this series may not read the new name; delete its compaction rules first';
+
+/** Returns the follow-ups for renaming key 1, which is this entry, to key 2, or an error. */
+export function followUpsOfRename({ keyspace, request }: StorageContext, ref: EntryRef): readonly Words[] | string {
   const elements = keyspace.view(ref).type === SERIES_TYPE ? keyspace.viewCollection(1, ref, SERIES_TYPE) : undefined;
   if (elements === undefined) return NONE;
   const names = [argumentBytes(request, 1), argumentBytes(request, 2)];
-  return series.open(elements).settings.partners.map((key) => ['HC.TSWRITE', latin1Bytes(key), 'relink', ...names]);
+  const { rules, partners } = series.open(elements).settings;
+  if (rules.length > 0 && keyspace.isWriteOnlyForReaders(names[0], names[1])) return WRITE_ONLY;
+  return partners.map((key) => ['HC.TSWRITE', latin1Bytes(key), 'relink', ...names]);
 }
 
 /**

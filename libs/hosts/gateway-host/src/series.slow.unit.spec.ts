@@ -338,6 +338,21 @@ describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
     });
   });
 
+  it.each(['secret', '{a}secret'])('renames no source to %s for a user that may only write there', (secret) => {
+    rig.run(...RULE, 'ACL SETUSER owner reset on nopass ~a ~b %W~*secret +@all');
+    rig.cluster.advance(500);
+    const { run } = rig.connectClient();
+    expect(run('AUTH owner x', `RENAME a ${secret}`)[1]).toContain('may not read the new name');
+    expect([last(`EXISTS ${secret}`), ...reachesB()]).toEqual([0, true, true]);
+    expect(run('TS.DELETERULE a b', `RENAME a ${secret}`)).toEqual(['OK', 'OK']);
+  });
+
+  it('renames a source while a user may write all keys and read none', () => {
+    rig.run(...RULE, 'ACL SETUSER owner reset on nopass %W~* +@all');
+    rig.cluster.advance(500);
+    expect([...rig.run('RENAME a x', 'RENAME x a'), ...reachesB()]).toEqual(['OK', 'OK', true, true]);
+  });
+
   it.each([
     ['a script', ["EVAL redis.call('RENAME','b','x');redis.call('RENAME','x','b') 2 b x"]],
     ['a transaction', ['MULTI', 'RENAME a x', 'RENAME b y', 'EXEC', 'RENAME x a', 'RENAME y b']],

@@ -21,6 +21,7 @@ import { encodePair, type EventBatch } from '#libs/data/events';
 import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
+import { isWriteOnlyForReaders } from '../stores/limited-readers.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { EntryRemover } from '../stores/entry-remover.js';
@@ -219,6 +220,10 @@ export class StorageKeyspace implements Keyspace {
 
   hasHistory(): boolean {
     return this.scope.store.definition.historyMs > 0;
+  }
+
+  isWriteOnlyForReaders(key: Uint8Array, other: Uint8Array): boolean {
+    return isWriteOnlyForReaders(this.scope.store.limitedReaders, key, other);
   }
 
   logPositionOf(keyIndex: number): ReturnType<Keyspace['logPositionOf']> {

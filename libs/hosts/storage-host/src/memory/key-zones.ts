@@ -8,6 +8,7 @@ import { BLIND_ZONE, OPEN_ZONE, type ZoneOfKey } from '#libs/data/engine';
 import { latin1Bytes, sha1Hex } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { globMatch } from '#libs/protocol/resp';
+import type { KeyPatterns } from '../stores/limited-readers.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 /** A scope still counts for this long after it has left the table, because a gateway may have an older table. */
@@ -47,9 +48,10 @@ export class KeyZones {
     for (const store of this.storesDividedBy(ended)) this.divide(store, true);
   }
 
-  divide({ engine, definition }: StoreShards, hasLostScope = false): void {
-    const all = Array.from(this.scopes.keys(), (scope) => patternsInStore(scope, definition.name));
-    engine.compression?.setZones(zonesOf(all.filter(divides)), hasLostScope);
+  divide(store: StoreShards, hasLostScope = false): void {
+    const all = Array.from(this.scopes.keys(), (scope) => patternsInStore(scope, store.definition.name));
+    store.limitedReaders = all.filter(divides);
+    store.engine.compression?.setZones(zonesOf(store.limitedReaders), hasLostScope);
   }
 
   private storesDividedBy(scopes: readonly string[]): readonly StoreShards[] {
@@ -59,16 +61,14 @@ export class KeyZones {
   }
 }
 
-type Patterns = ReturnType<typeof patternsInStore>;
-
-function divides({ readable, writable }: Patterns): boolean {
+function divides({ readable, writable }: KeyPatterns): boolean {
   return writable.length > 0 && !readable.includes('*');
 }
 
 /** A key's zone is the sum of a hash for each distinct set of patterns that may read it. */
-function zonesOf(users: readonly Patterns[]): ZoneOfKey | undefined {
+function zonesOf(users: readonly KeyPatterns[]): ZoneOfKey | undefined {
   if (users.length === 0) return undefined;
-  const byReadable = new Map<string, Patterns>();
+  const byReadable = new Map<string, KeyPatterns>();
   for (const { readable, writable } of users) {
     const name = readable.toSorted().join(' ');
     byReadable.set(name, { readable, writable: [...writable, ...(byReadable.get(name)?.writable ?? [])] });

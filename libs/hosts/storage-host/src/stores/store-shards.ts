@@ -26,6 +26,7 @@ import { ShardCopies } from './shard-copies.js';
 import { LabelIndex } from './label-index.js';
 import { ShardTransactions } from './shard-transactions.js';
 import { StoreOverdraft } from './store-overdraft.js';
+import type { KeyPatterns } from './limited-readers.js';
 import { StoreStatistics } from '../stats/store-statistics.js';
 import { StoreTier } from '../tier/store-tier.js';
 import type { ValueDisk } from '../tier/value-disk.js';
@@ -69,6 +70,8 @@ export class StoreShards {
   journal: RollbackJournal | undefined = undefined;
   /** During a step of a draft or a read for a lease, the earliest expiry of the live entries and fields that it has met. Otherwise none is earlier. */
   nextExpiryMs = -Infinity;
+  /** The patterns of the users that may write here without reading all keys. KeyZones maintains it. */
+  limitedReaders: readonly KeyPatterns[] = [];
   readonly statistics = new StoreStatistics();
   /** The store's share of the node's memory. NodeMemory maintains it and {@link marks}. */
   readonly share = new BudgetShare();
