@@ -4,7 +4,8 @@
  */
 const CELLS = 2 ** 19;
 const MIN_READS = 2;
-const MAX_READS = 64;
+/** Writes do not reset a count, so even the hottest key is leased only once in this many reads. */
+const MAX_READS = 4_096;
 /** While a lease is being asked for, and after it was declined, this many further reads are needed. */
 const BACKOFF_READS = 64;
 /** The number is adjusted after this many reads. */
@@ -14,12 +15,15 @@ const REVOCATION_COST = 4;
 const EVICTION_COST = 1;
 /** Those costs may be this share of the operations that were saved, plus this share of those that were sent. */
 const SAVED_SHARE = 1 / 16;
-const SENT_SHARE = 1 / 64;
+const SENT_SHARE = 1 / 256;
+/** The factors by which a window changes the number. */
+const RISE = 1.25;
+const FALL = 15 / 16;
 
 export class ReadDemand {
   /** Each cell counts for the last read that has hashed to it. The tag tells reads apart. */
   private readonly tags = new Uint8Array(CELLS);
-  private readonly counts = new Int8Array(CELLS);
+  private readonly counts = new Int16Array(CELLS);
   private neededReads = MIN_READS;
   private reads = 0;
   private balance = 0;
@@ -58,7 +62,7 @@ export class ReadDemand {
   private count(earned: number): void {
     this.balance += earned;
     if (++this.reads < WINDOW_READS) return;
-    const needed = this.balance < 0 ? Math.ceil(this.neededReads * 1.25) : this.neededReads - 1;
+    const needed = this.balance < 0 ? Math.ceil(this.neededReads * RISE) : Math.floor(this.neededReads * FALL);
     this.neededReads = Math.max(MIN_READS, Math.min(MAX_READS, needed));
     this.reads = this.balance = 0;
   }
