@@ -83,6 +83,10 @@ export class Housekeeping {
     return false;
   }
 
+  get hasUpkeep(): boolean {
+    return this.trees.hasReleased || this.adopter.hasWork;
+  }
+
   /** See StoreEngine.reclaim. */
   reclaim(maxPages: number, minGainBytes = EAGER_GAIN_BYTES): number {
     let done = 0;

@@ -582,6 +582,11 @@ export class StoreEngine {
     return this.trees.hasReleased;
   }
 
+  /** Whether {@link reclaim} has collection nodes to free, or pages to adopt for a new policy. */
+  get hasUpkeep(): boolean {
+    return this.housekeeping.hasUpkeep;
+  }
+
   /** Picks an entry of the partition almost uniformly, given a random number below 2^32. {@link ABSENT} if it is empty. */
   randomEntry(partition: number, randomU32: number): EntryRef {
     return this.count(partition) === 0 ? ABSENT : this.walk.random(partition, randomU32);

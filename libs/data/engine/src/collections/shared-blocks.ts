@@ -64,9 +64,9 @@ export class SharedBlocks {
   }
 
   private addTable(segment: number): SegmentCounts {
-    const { bytes, segmentBytes } = this.arena;
-    // A segment of another size holds one large block.
-    const groups = bytes[segment].length === segmentBytes ? (segmentBytes / UNIT_BYTES) >>> GROUP_SHIFT : 1;
+    const { segments, segmentBytes } = this.arena;
+    const isOneBlock = segments[segment].endUnit === 0;
+    const groups = isOneBlock ? 1 : (segmentBytes / UNIT_BYTES) >>> GROUP_SHIFT;
     const spare = groups > 1 ? this.spares.pop() : undefined;
     const counts = { extra: spare ?? new Uint32Array(groups), sharedBlocks: 0 };
     this.segments.set(segment, counts);

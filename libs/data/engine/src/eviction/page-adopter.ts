@@ -16,14 +16,16 @@ import { copyRecord, isHole, storedLength, STUB_BYTES } from '../records/stored-
 /** The most pages to skip in one search for a stale page. The queue's next search continues there. */
 const MAX_STEPS_BACK = 64;
 const MAX_RECORDS = Math.ceil((1 << PAGE_SHIFT) / STUB_BYTES);
+/** The offsets of a page's records, and the new location of the record at each offset. All stores share them. */
+const OFFSETS = new Uint16Array(MAX_RECORDS);
+const MOVED_TO = new Uint16Array(1 << PAGE_SHIFT);
 
 export class PageAdopter {
   private shard = 0;
   /** By shard plus queue, the page at which the search continues. It may have been freed or reused since. */
   private readonly cursors = new Map<number, number>();
-  /** The offsets of a page's records, and the new location of the record at each offset. */
-  private readonly offsets = new Uint16Array(MAX_RECORDS);
-  private readonly movedTo = new Uint16Array(1 << PAGE_SHIFT);
+  private readonly offsets = OFFSETS;
+  private readonly movedTo = MOVED_TO;
 
   constructor(
     private readonly arena: Arena,

@@ -14,6 +14,9 @@
  * segments but one. A segment can be vacated: nothing more is allocated in it, {@link Arena.relocate} moves its
  * remaining blocks, and it is released with its last block. Its free blocks are in no list (`prev` is UNLISTED), but
  * are still merged.
+ *
+ * An arena begins with small segments, because a full one makes a huge page of 2 MiB resident however little it holds.
+ * They stay when they are empty, until they are vacated.
  */
 import { assert, NO_BYTES, registerView } from '#libs/foundation/kernel';
 import { FreedMemory } from './freed-memory.js';
@@ -28,6 +31,9 @@ export const UNIT_WORDS = UNIT_BYTES / 4;
 const ADDRESS_BITS = 31;
 export const MIN_SEGMENT_BYTES = 4096;
 const MAX_SEGMENT_BYTES = 256 * 1024 * 1024;
+/** The size of the small segments, and the memory from which an arena adds full ones. */
+const SMALL_SEGMENT_BYTES = 128 * 1024;
+const SMALL_ARENA_BYTES = 2 * 1024 * 1024;
 /** Units that a unit of bitmap covers. */
 const BITMAP_RATIO = UNIT_BYTES * 8;
 /** How many blocks of the request's own class, which may be too small, are tried before a new segment is allocated. */
@@ -54,18 +60,20 @@ export class Arena {
   readonly unitMask: number;
 
   /** The state of each segment. A segment for a single large block counts as having no memory here. */
-  readonly segments: SegmentState[] = [new SegmentState(0)];
+  readonly segments: SegmentState[] = [new SegmentState()];
   /** The memory of removed segments. That of a shared segment is left to its readers. */
   readonly freed = new FreedMemory();
 
   private readonly segmentUnits: number;
   private readonly maxSegments: number;
-  private readonly firstUnit: number;
+  /** The units of a full segment without its bitmap. */
+  private readonly blockUnits: number;
   private readonly largestShared: number;
   private readonly heads = new Uint32Array(CLASS_COUNT);
   private readonly freeUnitsOfClass = new Float64Array(CLASS_COUNT);
   /** Shared blocks in use, by size. */
   private readonly blocksOfClass = new Uint32Array(CLASS_COUNT);
+  private blocks = 0;
   private readonly classes = new ClassSet();
   /**
    * The minimum remainder of a free block that does not fit exactly, in units. It is 0 while small remainders are rare.
@@ -73,6 +81,7 @@ export class Arena {
   private leastRest = 0;
   private untilReview = REVIEW_EVERY;
   private readonly vacantSegments: number[] = [];
+  /** Small segments do not count. */
   private emptySegments = 0;
 
   constructor(
@@ -82,7 +91,7 @@ export class Arena {
     assert(segmentBytes >= MIN_SEGMENT_BYTES && segmentBytes <= MAX_SEGMENT_BYTES, 'segment size out of range');
     assert((segmentBytes & (segmentBytes - 1)) === 0, 'segment size must be a power of two');
     this.segmentUnits = segmentBytes / UNIT_BYTES;
-    this.firstUnit = Math.ceil(this.segmentUnits / BITMAP_RATIO);
+    this.blockUnits = this.segmentUnits - bitmapUnits(this.segmentUnits);
     this.largestShared = this.segmentUnits / 2;
     this.unitShift = 31 - Math.clz32(this.segmentUnits);
     this.unitMask = this.segmentUnits - 1;
@@ -100,11 +109,12 @@ export class Arena {
     const { budget } = this;
     if (!budget.allows(bytes, creditBytes)) return 0;
     const found = this.findFree(units);
-    const address = found === 0 ? this.addSegment() : found;
+    const address = found === 0 ? this.addSegment(bytes) : found;
     if (address === 0) return 0;
     this.carve(address, units);
     this.segments[address >>> this.unitShift].take((address & this.unitMask) + units, units);
     this.blocksOfClass[classOfBlock(units)]++;
+    this.blocks++;
     budget.usedBytes += bytes;
     return address;
   }
@@ -146,6 +156,7 @@ export class Arena {
     this.blocksOfClass[classOfBlock(oldUnits)]--;
     this.blocksOfClass[classOfBlock(units)]++;
     this.blocksOfClass[classOfBlock(oldUnits - units)]++;
+    this.blocks++;
     this.free(address + units, oldUnits - units);
     return true;
   }
@@ -160,6 +171,7 @@ export class Arena {
       return;
     }
     this.blocksOfClass[classOfBlock(units)]--;
+    this.blocks--;
     const state = this.segments[segment];
     state.usedUnits -= units;
     let start = address & this.unitMask;
@@ -168,17 +180,17 @@ export class Arena {
       start -= words[UNIT_WORDS * start - 1];
       this.takeOut(words, start, segment);
     }
-    if (end < this.segmentUnits && isMarked(words, end)) {
+    if (end < state.endUnit && isMarked(words, end)) {
       const next = end;
       end += words[UNIT_WORDS * next];
       this.takeOut(words, next, segment);
     }
-    const whole = start === this.firstUnit && end === this.segmentUnits;
-    if (whole && (this.emptySegments > 0 || state.isLeaving)) {
-      this.dropSegment(segment, this.segmentBytes);
+    const isEmptyAndFullSize = end - start === this.blockUnits;
+    if (state.isLeaving ? state.usedUnits === 0 : isEmptyAndFullSize && this.emptySegments > 0) {
+      this.dropSegment(segment, words.byteLength);
       return;
     }
-    if (whole) this.emptySegments++;
+    if (isEmptyAndFullSize) this.emptySegments++;
     this.putIn(words, start, end - start, segment);
   }
 
@@ -187,12 +199,12 @@ export class Arena {
     const state = this.segments[segment];
     if (state.usedUnits > 0) {
       state.isLeaving = true;
-      state.unlistedUnits = this.firstUnit;
+      state.unlistedUnits = state.firstUnit;
       return;
     }
-    this.takeOut(this.words[segment], this.firstUnit, segment);
-    this.emptySegments--;
-    this.dropSegment(segment, this.segmentBytes);
+    this.takeOut(this.words[segment], state.firstUnit, segment);
+    if (state.endUnit === this.segmentUnits) this.emptySegments--;
+    this.dropSegment(segment, state.endUnit * UNIT_BYTES);
   }
 
   /** Removes up to `maxBlocks` free blocks of a vacating segment from the lists. Returns whether more remain. */
@@ -201,8 +213,8 @@ export class Arena {
     if (!state.isLeaving) return false;
     const words = this.words[segment];
     for (let blocks = 0; blocks < maxBlocks; blocks++) {
-      const start = nextMarked(words, state.unlistedUnits, this.segmentUnits);
-      if (start === this.segmentUnits) return false;
+      const start = nextMarked(words, state.unlistedUnits, state.endUnit);
+      if (start === state.endUnit) return false;
       this.takeOut(words, start, segment);
       this.putIn(words, start, words[UNIT_WORDS * start], segment);
       state.unlistedUnits = start + words[UNIT_WORDS * start];
@@ -242,10 +254,9 @@ export class Arena {
 
   /** Returns the class of the smallest blocks in use, ignoring the smallest 1 %, or 0 if none are in use. */
   private firstUsefulClass(): number {
-    let blocks = 0;
-    for (const count of this.blocksOfClass) blocks += count;
+    const { blocks } = this;
     let smaller = 0;
-    for (let sizeClass = 0; sizeClass < CLASS_COUNT; sizeClass++) {
+    for (let sizeClass = 0; smaller < blocks; sizeClass++) {
       smaller += this.blocksOfClass[sizeClass];
       if (smaller > blocks * USEFUL_SHARE) return sizeClass;
     }
@@ -289,21 +300,31 @@ export class Arena {
     return segment << this.unitShift;
   }
 
-  /** The address of a new segment's one free block, or 0. */
-  private addSegment(): number {
-    const segment = this.reuseSegment() || this.takeSegment(this.segmentBytes);
+  /** Returns the address of a new segment's one free block, which holds `blockBytes`, or 0. */
+  private addSegment(blockBytes: number): number {
+    const { segmentBytes } = this;
+    const isSmall =
+      SMALL_SEGMENT_BYTES < segmentBytes &&
+      blockBytes <= SMALL_SEGMENT_BYTES / 2 &&
+      this.budget.reservedBytes < Math.min(SMALL_ARENA_BYTES, segmentBytes);
+    const segment = isSmall
+      ? this.takeSegment(SMALL_SEGMENT_BYTES)
+      : this.reuseSegment() || this.takeSegment(segmentBytes);
     if (segment === 0) return 0;
-    this.segments[segment].touchedUnits = this.firstUnit;
-    this.emptySegments++;
-    this.putIn(this.words[segment], this.firstUnit, this.segmentUnits - this.firstUnit, segment);
-    return (segment << this.unitShift) + this.firstUnit;
+    const units = this.bytes[segment].length / UNIT_BYTES;
+    const firstUnit = bitmapUnits(units);
+    this.segments[segment] = new SegmentState(firstUnit, units);
+    if (!isSmall) this.emptySegments++;
+    this.putIn(this.words[segment], firstUnit, units - firstUnit, segment);
+    return (segment << this.unitShift) + firstUnit;
   }
 
   /** Returns the number of a segment in freed memory, or 0. Only its bitmap must be zero. */
   private reuseSegment(): number {
     const buffer = this.freed.reuse(this.segmentBytes);
     if (buffer === undefined) return 0;
-    return this.enter(new Uint8Array(buffer).fill(0, 0, this.firstUnit * UNIT_BYTES), new Uint32Array(buffer));
+    const bitmapBytes = bitmapUnits(this.segmentUnits) * UNIT_BYTES;
+    return this.enter(new Uint8Array(buffer).fill(0, 0, bitmapBytes), new Uint32Array(buffer));
   }
 
   /** Allocates a segment and returns its number, or 0 if there is no memory. */
@@ -321,15 +342,18 @@ export class Arena {
     registerView(memory, this.views[segment]);
     this.bytes[segment] = memory;
     this.words[segment] = words;
-    this.segments[segment] = new SegmentState(0);
+    this.segments[segment] = new SegmentState();
     this.budget.reservedBytes += memory.length;
     return segment;
   }
 
   private dropSegment(segment: number, bytes: number): void {
     const words = this.words[segment];
+    const { touchedUnits, endUnit } = this.segments[segment];
+    // A small segment is left to garbage collection, so that it does not hide a full one from `reuseSegment`.
+    const isSmall = endUnit > 0 && endUnit < this.segmentUnits;
     // A segment for a single block has no touched units, and is resident as a whole.
-    if (words !== NO_WORDS) this.freed.add(words.buffer, this.segments[segment].touchedUnits * UNIT_BYTES || bytes);
+    if (words !== NO_WORDS && !isSmall) this.freed.add(words.buffer, touchedUnits * UNIT_BYTES || bytes);
     this.segments[segment] = this.segments[0];
     this.bytes[segment] = NO_BYTES;
     this.words[segment] = NO_WORDS;
@@ -345,7 +369,7 @@ export class Arena {
     const start = address & this.unitMask;
     const size = words[UNIT_WORDS * start];
     const rest = size - units;
-    if (size === this.segmentUnits - this.firstUnit) this.emptySegments--;
+    if (size === this.blockUnits) this.emptySegments--;
     if (rest > 0 && words[UNIT_WORDS * start + 2] === 0 && classOfBlock(rest) === classOfBlock(size)) {
       this.carveFront(words, start, units, segment);
       return;
@@ -414,4 +438,8 @@ export class Arena {
       if (next === 0) this.classes.remove(sizeClass);
     }
   }
+}
+
+function bitmapUnits(segmentUnits: number): number {
+  return Math.ceil(segmentUnits / BITMAP_RATIO);
 }

@@ -51,6 +51,50 @@ describe('Arena', () => {
     );
   });
 
+  it('keeps blocks disjoint across small and full segments, and releases all that are vacated', () => {
+    const size = fc.oneof(fc.integer({ min: 1, max: 1_100 }), fc.integer({ min: 1, max: 5_000 }));
+    const step = fc.oneof(fc.record({ units: size }), fc.record({ free: fc.nat() }), fc.record({ vacate: fc.nat() }));
+    const vacate = (arena, segment) => {
+      if (arena.segments[segment].touchedUnits === 0 || arena.segments[segment].isLeaving) return;
+      arena.vacate(segment);
+      while (arena.unlist(segment, 2));
+    };
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 60, maxLength: 120 }), (steps) => {
+        const budget = new MemoryBudget(Infinity);
+        const arena = new Arena(512 * 1024, budget);
+        const blocks: Block[] = [];
+        const free = (block) => {
+          expect(Buffer.alloc(block.units * UNIT_BYTES, block.fill).equals(bytesOf(arena, block))).toBe(true);
+          arena.free(block.address, block.units);
+        };
+        steps.forEach((change, index) => {
+          if ('units' in change) {
+            const block = { address: arena.allocate(change.units), units: change.units, fill: index + 1 };
+            bytesOf(arena, block).fill(block.fill);
+            blocks.push(block);
+          } else if ('vacate' in change) vacate(arena, change.vacate % arena.segments.length);
+          else if (blocks.length > 0) free(blocks.splice(change.free % blocks.length, 1)[0]);
+          expect(budget.reservedBytes).toBe(arena.bytes.reduce((sum, { length }) => sum + length, 0));
+        });
+        blocks.forEach(free);
+        expect(arena.bytes.filter(({ length }) => length === arena.segmentBytes).length).toBeLessThanOrEqual(1);
+        arena.segments.forEach((_, segment) => vacate(arena, segment));
+        expect([budget.usedBytes, budget.reservedBytes]).toEqual([0, 0]);
+      }),
+      { numRuns: 40 },
+    );
+  });
+
+  it('takes a full segment only once it holds 2 MiB', () => {
+    const budget = new MemoryBudget(Infinity);
+    const arena = new Arena(32 * 1024 * 1024, budget);
+    arena.allocate(64);
+    expect(budget.reservedBytes).toBe(128 * 1024);
+    while (budget.usedBytes <= 2 * 1024 * 1024) arena.allocate(64);
+    expect(budget.reservedBytes).toBe(34 * 1024 * 1024);
+  });
+
   it('reuses freed memory before it allocates more', () => {
     const { arena, budget } = setUp();
     const addresses = Array.from({ length: 7 }, () => arena.allocate(9));

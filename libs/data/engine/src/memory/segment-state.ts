@@ -5,8 +5,16 @@ export class SegmentState {
   isLeaving = false;
   unlistedUnits = 0;
 
-  /** `touchedUnits` is the end of the highest block ever allocated. Memory after it is not resident yet. */
-  constructor(public touchedUnits: number) {}
+  /** The end of the highest block ever allocated. Memory after it is not resident yet. */
+  touchedUnits: number;
+
+  /** Blocks are stored between the two units. Both are 0 for a segment that is one large block. */
+  constructor(
+    readonly firstUnit = 0,
+    readonly endUnit = 0,
+  ) {
+    this.touchedUnits = firstUnit;
+  }
 
   take(end: number, units: number): void {
     this.usedUnits += units;

@@ -23,6 +23,8 @@ const SAMPLE_PAGES = 48;
 const MAX_SCANNED = 256;
 /** A page whose live records are at most this share of its size is merged into the previous page. */
 const JOIN_SHARE = 0.25;
+/** The new location of the record at each offset of the page being moved. All stores share it. */
+const NEW_OFFSETS = new Uint16Array(1 << PAGE_SHIFT);
 
 export class PageCleaner {
   /** Records moved so far, in bytes: the cost of cleaning. */
@@ -31,8 +33,7 @@ export class PageCleaner {
   private page = 0;
   private bestShard = 0;
   private bestPage = -1;
-  /** The new location of the record at each offset of the page being moved. */
-  private readonly offsets = new Uint16Array(1 << PAGE_SHIFT);
+  private readonly offsets = NEW_OFFSETS;
 
   private readonly records: PageRecords;
 
