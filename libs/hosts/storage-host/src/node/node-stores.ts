@@ -307,7 +307,7 @@ export class NodeStores {
   /** Runs one bounded step of each periodic maintenance task. Returns whether it cleaned pages or built filters. */
   sweep(): boolean {
     let steps = 0;
-    for (const { engine } of this.byId.values()) steps += engine.reclaim(this.options.reclaimPages);
+    for (const { cleaning } of this.byId.values()) steps += cleaning.sweep(this.options.reclaimPages);
     this.tier?.sweep(this.byId);
     steps += this.buildFilters();
     this.memory.sweep();

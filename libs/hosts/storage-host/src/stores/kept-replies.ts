@@ -169,6 +169,7 @@ export class KeptReplies {
       this.remove(marker);
     }
     this.cells.shrink();
+    if (this.count + this.markers.size === 0) this.byPartition.length = 0;
   }
 
   /** Returns a function that tells whether one of the present replies may still be kept. */

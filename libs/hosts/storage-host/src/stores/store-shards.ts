@@ -16,6 +16,7 @@ import { CONSISTENCY, type Consistency, partitionCell } from '#libs/protocol/wir
 import { KeyLeases, NO_CELL } from '../leases/key-leases.js';
 import { ChangeDescriber } from './change-describer.js';
 import type { ChangeObserver } from './change-observer.js';
+import { CleaningPace } from './cleaning-pace.js';
 import { FilteredEngine } from './filtered-engine.js';
 import { KeptReplies } from './kept-replies.js';
 import { KeyHomes } from './key-homes.js';
@@ -90,6 +91,7 @@ export class StoreShards {
   /** Whether the store has a feed of values. The log then also describes the changes of collections. */
   hasCompleteFeed: boolean;
   readonly labels: LabelIndex;
+  readonly cleaning: CleaningPace;
   readonly describer: ChangeDescriber;
   /** Whether conflicts are merged. A note then also records that a key had no previous entry. */
   isMerged: boolean;
@@ -152,6 +154,7 @@ export class StoreShards {
     this.tier = definition.engine === 'tiered' && disk !== undefined ? new StoreTier(this, hashSeed, disk) : undefined;
     this.entries = new FilteredEngine(this.engine);
     this.labels = new LabelIndex(this.engine);
+    this.cleaning = new CleaningPace(this.engine);
     this.describer = new ChangeDescriber(this.engine.collections);
     this.factor = definition.replicas;
     this.prefixes = slotPrefixesOf(definition);
