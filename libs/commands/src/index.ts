@@ -35,7 +35,7 @@ export { matchesClient } from './connection/client-filter.js';
 export { clientLine } from './connection/client-line.js';
 export { type CutKey, CutReader } from './backup/cut-reader.js';
 export { beginCutRecord, CUT_PARTS, type CutHead, endCutRecord, writeCutElement } from './backup/cut-records.js';
-export { hcCut } from './backup/hc-cut.js';
+export { CONFINED_CUT, hcCut } from './backup/hc-cut.js';
 export {
   MAX_SELECTION_BYTES,
   readSelectedKey,

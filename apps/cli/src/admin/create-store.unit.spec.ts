@@ -5,24 +5,29 @@ import { GatewaySession } from './gateway-session.js';
 import { Output } from './output.js';
 
 const TIMEOUT = new ReplyError('TIMEOUT no reply', 'TIMEOUT no reply');
+const NO_CLUSTER = 'ERR This instance has cluster support disabled';
+const ALONE = new ReplyError(NO_CLUSTER, NO_CLUSTER);
 const LOST = new ConnectionError('the connection was lost');
 
 const CLOSED = `user default on #${'0'.repeat(64)} ~* &* +@all`;
 
-function rig(failures: Record<string, Error>, access = {}, users = [CLOSED]) {
-  const [sent, printed, rules]: string[][] = [[], [], []];
+function rig(failures: Record<string, Error>, access = {}, users = [CLOSED], reports = {}) {
+  const [sent, printed, rules, notes]: string[][] = [[], [], [], []];
   const gateway = new GatewaySession({ gateways: [{ host: '::1', port: 7 }], ...access }, () => undefined);
   gateway.run = async (...words) => {
     const name = words.slice(0, 2).join(' ');
     if (name === 'ACL LIST' && !(name in failures)) return users;
+    const report = { 'CLUSTER HEALTH': 'hypercache_feature_level:10', ...reports }[name];
+    if (report instanceof Error) throw report;
+    if (report !== undefined) return report;
     sent.push(name);
     if (name === 'ACL SETUSER') rules.push(...words.slice(3));
     if (name in failures) throw failures[name];
     return 'OK';
   };
-  const output = new Output({ write: (text) => printed.push(text) }, { write: () => undefined }, false);
+  const output = new Output({ write: (text) => printed.push(text) }, { write: (text) => notes.push(text) }, false);
   const create = (user?: string) => createStore({ gateway, output }, { store: 'shop', options: [], user });
-  return { sent, printed, rules, create };
+  return { sent, printed, rules, notes, create };
 }
 
 describe('stores create', () => {
@@ -36,6 +41,23 @@ describe('stores create', () => {
     await create('ann');
     expect(rules.slice(rules.indexOf('-@admin'))).toEqual(expect.arrayContaining(['+sync', '+replconf']));
   });
+
+  it.each([
+    ['a cluster', { 'CLUSTER HEALTH': 'hypercache_feature_level:10' }, true, true],
+    ['a cluster that may have an older gateway', { 'CLUSTER HEALTH': 'hypercache_feature_level:9' }, false, true],
+    ['a cluster that does not say', { 'CLUSTER HEALTH': new ReplyError('NOPERM x', 'NOPERM x') }, false, true],
+    ['a standalone server', { 'CLUSTER HEALTH': ALONE, 'INFO server': 'hypercache_version:0.9.0' }, true, false],
+    ['an older one', { 'CLUSTER HEALTH': ALONE, 'INFO server': 'hypercache_version:0.8.0' }, false, false],
+  ])(
+    'grants STORE ALTER only where it is limited, and advises a load balancer: %s',
+    async (_, reports, grants, advises) => {
+      const { rules, notes, create } = rig({}, {}, [CLOSED], reports);
+      await create('ann');
+      expect(rules.includes('+store|alter')).toBe(grants);
+      expect(notes.join().includes('run ACL SETUSER ann +slowlog')).toBe(!grants);
+      expect(notes.join().includes('load balancer')).toBe(advises);
+    },
+  );
 
   it('prints a URL with TLS, an encoded user and an IPv6 address', async () => {
     const { printed, create } = rig({}, { tls: {} });

@@ -120,7 +120,8 @@ export class SelectorCheck {
         return allowsAllStores(this.selector) ? undefined : ALL_STORES_DENIAL;
       case 'command': {
         const command = this.table.byName(use.name);
-        return command && this.commands.allows(command, request) ? undefined : { reason: 'command', object: use.name };
+        if (command && this.commands.allows(command, request)) return undefined;
+        return { reason: 'command', object: use.shown ?? use.name };
       }
       case 'key':
         if (this.allowsKey(use.mode, latin1Bytes(use.name), 0, use.name.length)) return undefined;

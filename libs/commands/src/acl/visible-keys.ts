@@ -3,6 +3,8 @@ import type { CommandRow } from '../table/command-row.js';
 
 /** Which keys a user may learn of. `Permissions` implements it. */
 export interface VisibleKeys {
+  /** The store to which the user is confined, if any. */
+  readonly ownStore?: string | undefined;
   showsKey(store: string, buffer: Uint8Array, offset: number, length: number): boolean;
   /** Returns a test for the keys whose values the request may show, although it does not name them. */
   readableBy(command: CommandRow, request: Request, store: string): (key: Uint8Array) => boolean;

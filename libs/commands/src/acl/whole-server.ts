@@ -5,7 +5,7 @@ import type { CommandRow } from '../table/command-row.js';
 const HARMLESS = new Set(
   `client|list client|kill client|unblock client|no-evict config|get hotkeys store|advice acl|dryrun role lastsave
   replconf module|list cluster|replicas cluster|slaves cluster|members hc.backup|renew hc.backup|end latency|latest
-  latency|history latency|graph latency|doctor latency|histogram`.split(/\s+/),
+  latency|history latency|graph latency|doctor latency|histogram slowlog|get slowlog|len slowlog|reset`.split(/\s+/),
 );
 const REPORTS_OF_ALL_STORES = new Set(['memory|doctor', 'cluster_info']);
 

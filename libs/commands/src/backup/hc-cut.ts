@@ -8,6 +8,8 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { wantedKeysOf } from './wanted-keys.js';
 
 const STEPS = ['open', 'pause', 'take', 'fix', 'logs', 'renew', 'end'] as const;
+/** Follows the one store of `open` if the cut is for a confined user. Release 0.8.0 takes it for an unknown store. */
+export const CONFINED_CUT = 'confined';
 
 /** HC.CUT step id [argument …]: the storage nodes' part of HC.BACKUP. Each step calls the method of `Cuts` with its name. */
 export const hcCut = defineStorageCommand({
@@ -49,6 +51,7 @@ function run({ request, cuts }: StorageContext, step: (typeof STEPS)[number]): r
       return cuts.open(
         id,
         indexes.map((index) => integerArgument(request, index) ?? -1),
+        argumentIs(request, request.count - 1, CONFINED_CUT),
       );
     case 'pause':
       return cuts.pause(id);

@@ -5,8 +5,8 @@
  * A method that fails returns the text of an error reply.
  */
 export interface Cuts {
-  /** Registers a cut of the given stores, or of all stores if none is given. */
-  open(id: string, storeIds: readonly number[]): string | undefined;
+  /** Registers a cut of the given stores, or of all stores if none is given. A confined user's cut has one store. */
+  open(id: string, storeIds: readonly number[], isConfined: boolean): string | undefined;
   /** Holds all further operations of the node. Returns the names of the transactions that have been decided here. */
   pause(id: string): readonly string[] | string;
   /** Fixes the cut's state and ends the pause. `decided` has the names that all nodes have returned from {@link pause}. */

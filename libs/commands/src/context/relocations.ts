@@ -7,6 +7,8 @@ export interface RelocationRequest {
   readonly isDryRun: boolean;
   /** The operator's consent to a long pause, and to the end of the moved keys' history. */
   readonly isForced: boolean;
+  /** True for a team. Only one change runs at a time and it delays backups, so a team's must be short and rare. */
+  readonly isLimited?: boolean;
   /** True if the cluster gathers queues by itself. The limits are then tighter. */
   readonly isAutomatic?: boolean;
 }

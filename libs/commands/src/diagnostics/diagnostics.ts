@@ -87,18 +87,21 @@ export interface NodeMemory {
   readonly stores: readonly { readonly name: string; readonly usedBytes: number; readonly limitBytes: number }[];
 }
 
-/** The diagnostics of all gateways. Each method leaves out gateways that do not reply in time. */
+/**
+ * The diagnostics of all gateways. Each method leaves out gateways that do not reply in time. `ownStore` is the store of a
+ * confined user, whose slow log has only the requests of that store's confined users.
+ */
 export interface Diagnostics {
   /** Returns the newest entries first. */
-  slowLog(count: number): Task<readonly SlowLogEntry[]>;
-  slowLogLength(): Task<number>;
+  slowLog(count: number, ownStore?: string): Task<readonly SlowLogEntry[]>;
+  slowLogLength(ownStore?: string): Task<number>;
   /** Returns the ids of the gateways that did not confirm it in time. */
-  resetSlowLog(): Task<readonly string[]>;
+  resetSlowLog(ownStore?: string): Task<readonly string[]>;
   latencyEvents(): Task<readonly LatencyEvent[]>;
   /** Without names, removes all events. */
   resetLatencyEvents(names: readonly string[]): Task<LatencyReset>;
   commandLatencies(): Task<readonly CommandLatency[]>;
-  placementAdvice(): Task<readonly PlacementAdvice[]>;
+  placementAdvice(ownStore?: string): Task<readonly PlacementAdvice[]>;
   hotKeys(query: HotKeysQuery): Task<readonly HotKey[]>;
   /** Starts to send the commands of all gateways to a client, after its current reply. */
   monitor(session: ClientSession): Task;

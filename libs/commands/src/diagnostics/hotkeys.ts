@@ -44,7 +44,8 @@ function run(context: GatewayContext<'diagnostics'>): void {
   }
   if (count === undefined || count < 1 || count > MAX_HOT_KEYS)
     return reply.error(`ERR COUNT must be an integer from 1 to ${MAX_HOT_KEYS}`);
-  const query = { count, store, visible: context.visibleKeys() };
+  const visible = context.visibleKeys();
+  const query = { count, store: store || (visible?.ownStore ?? ''), visible };
   context.proceed('server', function* () {
     const keys = yield* context.services.diagnostics.hotKeys(query);
     return (reply) => writeKeys(reply, keys);

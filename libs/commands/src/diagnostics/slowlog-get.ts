@@ -36,8 +36,9 @@ function run(context: GatewayContext<'diagnostics'>): void {
   }
   const count = request.count > 2 ? integerArgument(request, 2) : DEFAULT_COUNT;
   if (count === undefined || count < -1) return reply.error('ERR count should be greater than or equal to -1');
+  const ownStore = context.visibleKeys()?.ownStore;
   context.proceed('server', function* () {
-    const entries = yield* context.services.diagnostics.slowLog(count < 0 ? Infinity : count);
+    const entries = yield* context.services.diagnostics.slowLog(count < 0 ? Infinity : count, ownStore);
     return (reply) => writeEntries(reply, entries, asksForDetails);
   });
 }

@@ -11,9 +11,11 @@ export const slowlogLen = defineGatewayCommand<'diagnostics'>({
   summary: 'Returns the number of entries in the slow log of the cluster.',
   complexity: 'O(N) where N is the number of gateways.',
   tips: ['nondeterministic_output'],
-  run: (context) =>
+  run: (context) => {
+    const ownStore = context.visibleKeys()?.ownStore;
     context.proceed('server', function* () {
-      const length = yield* context.services.diagnostics.slowLogLength();
+      const length = yield* context.services.diagnostics.slowLogLength(ownStore);
       return (reply) => reply.integer(length);
-    }),
+    });
+  },
 });

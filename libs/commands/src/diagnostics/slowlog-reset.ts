@@ -11,9 +11,11 @@ export const slowlogReset = defineGatewayCommand<'diagnostics'>({
   since: '2.2.12',
   summary: 'Empties the slow log on all gateways.',
   complexity: 'O(N) where N is the number of gateways.',
-  run: (context) =>
+  run: (context) => {
+    const ownStore = context.visibleKeys()?.ownStore;
     context.proceed('server', function* () {
-      const unconfirmed = yield* context.services.diagnostics.resetSlowLog();
+      const unconfirmed = yield* context.services.diagnostics.resetSlowLog(ownStore);
       return (reply) => (unconfirmed.length === 0 ? reply.ok() : failUnconfirmed(reply, unconfirmed));
-    }),
+    });
+  },
 });

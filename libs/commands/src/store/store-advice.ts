@@ -16,7 +16,7 @@ export const storeAdvice = defineGatewayCommand<'diagnostics'>({
   run: (context) => {
     const visible = context.visibleKeys();
     context.proceed('server', function* () {
-      const all = yield* context.services.diagnostics.placementAdvice();
+      const all = yield* context.services.diagnostics.placementAdvice(visible?.ownStore);
       return (reply) => {
         const shown = all.filter(({ store }) => visible?.showsAllKeys(store) !== false);
         reply.arrayHeader(shown.length);

@@ -7,6 +7,7 @@ import {
   QUEUE_AT_RISK,
   QUEUE_PREFIXES,
   sharedFailoverWarning,
+  type StoreChanges,
   type TableStore,
   togetherFaults,
   withOwnPrefixes,
@@ -25,11 +26,23 @@ import { word } from '../table/argument-docs.js';
 import { applyChanges, changeCluster, okWithWarning } from './change-reply.js';
 import { STORE_OPTION_DOCS } from './store-option-docs.js';
 import { storeOptions } from './store-options.js';
-import { namedStore } from '../table/request-uses.js';
+import { namedStore, type Use } from '../table/request-uses.js';
 
 const LIKE_SWITCH = /^-{0,2}(?:dry[-_]?run|force)$/i;
 const MISPLACED_SWITCH =
   'ERR STORE ALTER: DRYRUN and FORCE come last, spelled that way; for a prefix of such a name, repeat TOGETHER before it';
+/** What a confined user may change without {@link SETS_LIMITS}. The store's limits bound the cost of each. */
+const TEAM_FIELDS: readonly string[] = [
+  'changes',
+  'historyMs',
+  'isHistoryAmbiguous',
+  'together',
+] satisfies (keyof StoreChanges)[];
+const SETS_LIMITS: Use = {
+  kind: 'command',
+  name: 'store|create',
+  shown: 'store|alter with other options than CHANGES, HISTORY and TOGETHER',
+};
 
 /** STORE ALTER name option value …: changes a store on every node while it is in use. */
 export const storeAlter = defineGatewayCommand({
@@ -39,7 +52,7 @@ export const storeAlter = defineGatewayCommand({
   flags: ['admin', 'noscript'],
   group: 'store',
   since: 'hypercache',
-  uses: namedStore(2),
+  uses: rightsOfAlter,
   summary: 'Changes a store. Omitted options keep their values.',
   complexity:
     'O(1); a lower limit, another policy or more replicas take effect in steps. O(N) for other TOGETHER prefixes, or to look for a job queue before the store evicts more, where N is the number of keys.',
@@ -53,17 +66,38 @@ export const storeAlter = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext<'relocations'>): void {
-  const { request } = context;
+/** Without options, the request stands for any change, as on REST. Invalid options change nothing, and get their own error. */
+function rightsOfAlter(request: Request, selected: string, ownStore?: string): readonly Use[] {
+  const uses = namedStore(2)(request, selected);
+  if (ownStore === undefined) return uses;
+  if (request.count <= 3) return [...uses, SETS_LIMITS];
+  const { changes } = parse(request);
+  const isForTeams = typeof changes === 'string' || Object.keys(changes).every((field) => TEAM_FIELDS.includes(field));
+  return isForTeams ? uses : [...uses, SETS_LIMITS];
+}
+
+interface Alteration {
+  readonly changes: StoreChanges | string;
+  readonly switches: readonly string[];
+  /** The number of arguments before the switches. */
+  readonly count: number;
+  readonly isRemoval: boolean;
+}
+
+function parse(request: Request): Alteration {
   const { buffer, offsets, lengths } = request;
   const switches = switchesOf(request);
   const count = request.count - switches.length;
   const isRemoval = argumentIs(request, 3, 'notogether');
+  const changes = isRemoval ? removedPrefixes(request, count) : storeOptions({ buffer, offsets, lengths, count }, 3);
+  return { changes, switches, count, isRemoval };
+}
+
+function run(context: GatewayContext<'relocations'>): void {
+  const { request } = context;
+  const { changes, switches, count, isRemoval } = parse(request);
   if (request.count === 4 && !isRemoval)
     return void failWith(context, "ERR wrong number of arguments for 'store|alter' command");
-  const changes: ReturnType<typeof storeOptions> = isRemoval
-    ? removedPrefixes(request, count)
-    : storeOptions({ buffer, offsets, lengths, count }, 3);
   if (typeof changes === 'string') return void failWith(context, `ERR STORE ALTER: ${changes}`);
   const name = argumentText(request, 2);
   const stores = context.stores();
@@ -80,11 +114,13 @@ function run(context: GatewayContext<'relocations'>): void {
     (isRemoval && count > 4 ? withoutPrefixes : withOwnPrefixes)(from, together ?? []);
   if (store !== undefined && isOnlyPrefixes && (isDryRun || !hasLists(store, edit(store)))) {
     if (hasMisplacedSwitch(request, count)) return void failWith(context, MISPLACED_SWITCH);
+    const isConfined = context.session.ownStore !== undefined;
     return context.proceed(store, function* (procedure) {
       const { keys, bytes, pauseMs, endsHistory, needsForce } = yield* context.services.relocations.run(procedure, {
         edit,
         isDryRun,
         isForced,
+        isLimited: isConfined && procedure.caller.refusal([SETS_LIMITS], true) !== undefined,
       });
       return (reply) => {
         const fields = {

@@ -11,8 +11,8 @@ export type Use =
   /** The entries of a store, or their changes. */
   | { readonly kind: 'entries'; readonly name: string }
   | { readonly kind: 'all-stores' }
-  /** Another command, whose data this one returns too. */
-  | { readonly kind: 'command'; readonly name: string }
+  /** Another command, whose data or power this one has too. A refusal names it, or `shown`. */
+  | { readonly kind: 'command'; readonly name: string; readonly shown?: string }
   /** A key that is not an argument. The name has one character for each byte. */
   | { readonly kind: 'key'; readonly name: string; readonly mode: KeyMode }
   /** Every key that matches a glob pattern. */

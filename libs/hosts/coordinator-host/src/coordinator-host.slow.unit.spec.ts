@@ -743,7 +743,7 @@ describe('stores', () => {
   });
 
   it.each([
-    ['available', 'safe', /"new": these stores also have 3 replicas.*: default$/],
+    ['available', 'safe', /"new": all stores with 3 replicas.*: default$/],
     ['safe', 'available', /"new": failover available has no effect.*: default$/],
   ])('log that a store with failover %s shares its factor with a new one that is %s', (first, second, warning) => {
     const stores = [storeFromPreset('general', { name: 'default', replicas: 3, failover: first })];

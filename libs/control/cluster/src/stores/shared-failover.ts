@@ -15,8 +15,8 @@ export function sharedFailoverWarning(store: SharingStore, stores: readonly Shar
     .filter((name) => name !== store.name && name !== GROUP_STORE);
   if (factor === 1 || store.name === GROUP_STORE || names.length === 0) return undefined;
   return store.failover === 'safe'
-    ? `these stores also have ${factor} replicas, so they now fail over with ${store.name} ` +
-        `and are unavailable without a majority: ${listedNames(names)}`
+    ? `all stores with ${factor} replicas now fail over with ${store.name} and need a majority of their replicas. ` +
+        `FAILOVER available therefore has no effect on these stores: ${listedNames(names)}`
     : `failover available has no effect on ${store.name}, because these safe stores also have ${factor} replicas ` +
         `and fail over with it: ${listedNames(names)}`;
 }

@@ -89,14 +89,17 @@ export class GatewayDiagnostics implements Diagnostics {
     this.slow.shares.reset();
   }
 
-  readonly slowLog: Diagnostics['slowLog'] = (count) => waitFor((done) => this.log.entries(count, done));
-  readonly slowLogLength: Diagnostics['slowLogLength'] = () => waitFor((done) => this.log.length(done));
-  readonly resetSlowLog: Diagnostics['resetSlowLog'] = () => waitFor((done) => this.log.reset(done));
+  readonly slowLog: Diagnostics['slowLog'] = (count, ownStore) =>
+    waitFor((done) => this.log.entries(count, ownStore, done));
+  readonly slowLogLength: Diagnostics['slowLogLength'] = (ownStore) =>
+    waitFor((done) => this.log.length(ownStore, done));
+  readonly resetSlowLog: Diagnostics['resetSlowLog'] = (ownStore) => waitFor((done) => this.log.reset(ownStore, done));
   readonly latencyEvents: Diagnostics['latencyEvents'] = () => waitFor((done) => this.events.all(done));
   readonly resetLatencyEvents: Diagnostics['resetLatencyEvents'] = (names) =>
     waitFor((done) => this.events.reset(names, done));
   readonly commandLatencies: Diagnostics['commandLatencies'] = () => waitFor((done) => this.latencies.all(done));
-  readonly placementAdvice: Diagnostics['placementAdvice'] = () => waitFor((done) => this.advisor.review(done));
+  readonly placementAdvice: Diagnostics['placementAdvice'] = (ownStore) =>
+    waitFor((done) => this.advisor.review(done, ownStore));
   readonly hotKeys: Diagnostics['hotKeys'] = (query) => waitFor((done) => this.hot.top(query, done));
 
   monitor(session: GatewaySession): Task {

@@ -252,12 +252,14 @@ export class SlowRequests implements SlowOperations {
   private log(request: SlowRequest, words: readonly string[], ownMs: number): void {
     const { session, nodeId, store, traceId, error } = request;
     const place = pair('gateway', this.parts.options.nodeId) + pair('node', nodeId) + pair('store', store);
-    this.parts.log.add({
+    const entry = {
       durationMicros: Math.round(ownMs * 1000),
       words,
       clientAddress: clientAddress(session),
       description: `${session?.name ?? ''}${place}${pair('trace', traceId)}${pair('error', error)}`.trimStart(),
-    });
+    };
+    // The client may have logged in as another user since it sent the request.
+    this.parts.log.add(entry, session?.ownStore === store ? store : undefined);
   }
 }
 

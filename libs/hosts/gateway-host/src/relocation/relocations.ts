@@ -35,6 +35,8 @@ import { RelocationSteps } from './relocation-steps.js';
 const MAX_EXPECTED_MS = 3_000;
 const MAX_PAUSE_MS = 10_000;
 const MAX_AUTOMATIC_MS = 1_000;
+/** After a limited change, its store waits for this multiple of the change's duration before the next one. */
+const LIMITED_REST_FACTOR = 20;
 /** The model of the pause. A node scans its keys only if too many move to list them beforehand. */
 export const PAUSE_COST = { fixedMs: 200, scannedPerMs: 3_000, keysPerMs: 40, bytesPerMs: 20_000 } as const;
 /** How long the gateways may take to finish their earlier operations, and how often they are asked. */
@@ -87,6 +89,8 @@ export class Relocations {
     | undefined;
   private abortAtMs = 0;
   private isAborting = false;
+  /** By store id, the time before which this gateway begins no limited change. */
+  private readonly restsUntilMs = new Map<number, number>();
 
   constructor(private readonly parts: RelocationsParts) {
     const { queries, gate, options } = parts;
@@ -187,10 +191,17 @@ export class Relocations {
       throw switchError(outcome, outcome.code === 'conflict');
     }
     const beganAtMs = caller.monotonicMs();
+    const restMs = request.isLimited === true ? (this.restsUntilMs.get(store.id) ?? 0) - beganAtMs : 0;
+    if (restMs > 0)
+      throw new RespError(`TRYAGAIN the last change of prefixes was too recent; wait ${Math.ceil(restMs / 1_000)} s`);
     this.running.add(relocation.id);
     const error = yield* settled(this.move(procedure, routing, relocation, request));
     this.running.delete(relocation.id);
     const pauseMs = Math.round(caller.monotonicMs() - beganAtMs);
+    if (request.isLimited === true) {
+      const untilMs = caller.monotonicMs() + LIMITED_REST_FACTOR * pauseMs;
+      this.restsUntilMs.set(store.id, Math.max(untilMs, this.restsUntilMs.get(store.id) ?? 0));
+    }
     const details = { store: store.name, together: JSON.stringify(lists.together), keys: plan.keys, pauseMs };
     if (error === undefined) {
       ports.logger.log('INFO', 'GATEWAY', 'the prefixes of a store were changed', { details });
@@ -207,11 +218,15 @@ export class Relocations {
     procedure: Procedure,
     routing: RoutingTable,
     relocation: Relocation,
-    { isForced }: RelocationRequest,
+    { isForced, isLimited }: RelocationRequest,
   ): Task {
     const { caller, store } = procedure;
     const { id } = relocation;
-    const limitMs = relocation.isAutomatic ? MAX_AUTOMATIC_MS : isForced ? Infinity : MAX_PAUSE_MS;
+    const limitMs = relocation.isAutomatic
+      ? MAX_AUTOMATIC_MS
+      : isForced && isLimited !== true
+        ? Infinity
+        : MAX_PAUSE_MS;
     const endMs = caller.monotonicMs() + limitMs;
     const begun = yield* caller.change(changeOf(store, 'begin', relocation));
     // A step that needs a lost node fails only at its deadline. The operator gets the reply before, and no further step begins.
@@ -257,7 +272,7 @@ export class Relocations {
     procedure: Procedure,
     routing: RoutingTable,
     together: readonly string[],
-    { isDryRun, isForced, isAutomatic }: RelocationRequest,
+    { isDryRun, isForced, isAutomatic, isLimited }: RelocationRequest,
   ): Task<RelocationPlan & { readonly nodeBytes: number }> {
     const { store } = procedure;
     const obstacle =
@@ -280,6 +295,8 @@ export class Relocations {
       ...(endsHistory ? ['their history would end'] : []),
     ];
     if (isAutomatic === true && !isDryRun && pauseMs >= MAX_AUTOMATIC_PAUSE_MS) throw new RespError(REFUSALS.pause);
+    if (isLimited === true && !isDryRun && pauseMs > MAX_EXPECTED_MS)
+      throw new RespError(`${keys} keys would move in about ${pauseMs} ms, and only an operator may accept that`);
     if (risks.length > 0 && !isForced && !isDryRun)
       throw new RespError(`${keys} keys would move, and ${risks.join(', and ')}; add FORCE to accept that`);
     return { keys, bytes, pauseMs, endsHistory, needsForce: risks.length > 0, nodeBytes: Math.max(...neededBytes) };

@@ -35,7 +35,7 @@ const REVIEWED = {
     hc.backup|begin hc.backup|position hc.backup|changes hc.backup|fix hc.backup|cutover hc.backup|logs`,
   "It limits itself to the user's store and its clients.": `
     info config|get hotkeys store|list store|advice memory|stats cluster|repairs client|list client|kill client|unblock
-    client|tracking script|show cluster|info cluster|health`,
+    client|tracking script|show cluster|info cluster|health slowlog|get slowlog|len slowlog|reset`,
   'It needs an id or a digest that only the owner knows, or adds a script.':
     'hc.backup|renew hc.backup|end script|load script|exists',
   'Channel rules govern it, and notifications are filtered.': `
@@ -80,8 +80,16 @@ const TEMPLATES = [
       info: ['everything'],
       'script|show': [sha1Hex(latin1Bytes(SECRET_SCRIPT))],
       'store|drop': ['team keepusers'],
-      'store|alter': ['team ttl 0', 'team together a:', 'team durable yes'],
-      hotkeys: ['store other'],
+      'store|alter': [
+        'team ttl 0',
+        'team together a:',
+        'team durable yes',
+        'team changes values history 2h',
+        'other changes keys',
+        'other together a: dryrun',
+      ],
+      'slowlog|get': ['-1 withdetails'],
+      hotkeys: ['store other', 'count 100'],
       replconf: ['capa eof rdb-only 1 ; sync'],
     }),
   );
@@ -119,6 +127,7 @@ it.each(STATES)('keeps every command away from the other stores if %s', (state) 
     ['function', 'load', `${SCRIPT_WORDS.$library} -- SECRET`],
     `script load ${SECRET_SCRIPT}`,
   );
+  cluster.gateways.get('g1')!['parts'].options.slowLogMicros = 0;
   cluster.advance(2000);
   for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KEA', buses[1]);
   const inOthers = (...lines: string[]) =>
@@ -138,6 +147,8 @@ it.each(STATES)('keeps every command away from the other stores if %s', (state) 
   const before = others();
   expect(JSON.stringify(before[0]).match(/SECRET/g)).toHaveLength(8);
 
+  for (const reply of run('slowlog get 128', 'hotkeys')) expect(JSON.stringify(reply)).toContain('SECRET');
+
   const leaks: string[] = [];
   for (const row of COMMANDS) {
     for (const lines of linesOf(row)) {
@@ -153,6 +164,7 @@ it.each(STATES)('keeps every command away from the other stores if %s', (state) 
       const replies = ann.socket.take();
       expect(replies).not.toMatch(/^-WRONGPASS/);
       if (replies.includes('SECRET')) leaks.push(lines.join(' ; '));
+      if (row.name === 'slowlog|reset') expect(run('slowlog len')[0]).toBeGreaterThan(10);
       cluster.gateways.get('g1')!.sockets.onClose(ann.session);
     }
   }

@@ -5,6 +5,11 @@ const MIB = 1024 * KIB;
 export const CUT_BOUNDS = {
   /** The cuts that a node has at a time. */
   maxCuts: 4,
+  /** The confined users of each store have these in addition, so that they never take those of others. */
+  maxConfinedCuts: 2,
+  /** A pause holds all stores. Those users may cause this many in a row, and then one in each interval. */
+  confinedPauseBurst: 4,
+  confinedPauseIntervalMs: 15_000,
   maxIdLength: 64,
   /** A pause that reaches one of these bounds ends, and its cut fails. */
   pauseLeaseMs: 250,

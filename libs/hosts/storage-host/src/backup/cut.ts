@@ -16,6 +16,8 @@ export interface CutParts {
   readonly stores: ReadonlyMap<number, StoreShards>;
   /** Empty for all stores. */
   readonly storeIds: readonly number[];
+  /** The id of the store if the cut is for one of its confined users. */
+  readonly owner: number | undefined;
   readonly hashSeed: number;
   /** Called when {@link Cut.savedBytes} has grown. It may fail any cut. */
   onGrowth(): void;
@@ -39,6 +41,10 @@ export class Cut {
   private readonly storeCuts = new Map<number, StoreCut>();
 
   constructor(private readonly parts: CutParts) {}
+
+  get owner(): number | undefined {
+    return this.parts.owner;
+  }
 
   /** Throws unless this node has the entries of all stores in the partitions, and all nodes agree on their keys' homes. */
   checkHeld(partitions: readonly number[], ownership: PartitionOwnership): void {

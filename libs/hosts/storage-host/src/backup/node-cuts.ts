@@ -26,6 +26,8 @@ export class NodeCuts {
   /** Whether the node must hold the operations that arrive, in their order. */
   isPaused = false;
   private readonly cuts = new Map<string, Cut>();
+  /** By store id, the time at which its confined users have their whole burst of pauses again. */
+  private readonly restedAtMs = new Map<number, number>();
   private heldOperations = 0;
   private heldBytes = 0;
   /** Identifies this process to an archiver. */
@@ -36,6 +38,11 @@ export class NodeCuts {
   /** The number of cuts that have not ended or failed. */
   get count(): number {
     return this.live().length;
+  }
+
+  /** The cuts of confined users do not count, because a team must not delay the changes of other stores. */
+  get isIdle(): boolean {
+    return this.live().every(({ owner }) => owner !== undefined);
   }
 
   /** The memory that the cuts have taken for entries that changed before they were read. */
@@ -73,9 +80,14 @@ export class NodeCuts {
     const partitions = Array.from(scope.partitions.subarray(0, scope.partitionCount));
     const monotonicMs = this.parts.ports.clock.monotonicMs();
     return {
-      open: (id, storeIds) =>
-        this.open(id, storeIds) ?? this.prepare(id, (cut) => void cut.checkHeld(partitions, ownership)),
-      pause: (id) => this.prepare(id, (cut) => cut.pause(partitions, ownership, monotonicMs)),
+      open: (id, storeIds, isConfined) =>
+        this.open(id, storeIds, isConfined ? storeIds[0] : undefined) ??
+        this.prepare(id, (cut) => void cut.checkHeld(partitions, ownership)),
+      pause: (id) =>
+        this.prepare(id, (cut) => {
+          if (cut.stage === 'open') this.countPause(cut, monotonicMs);
+          return cut.pause(partitions, ownership, monotonicMs);
+        }),
       take: (id, decided) =>
         this.prepare(id, (cut) => {
           cut.checkEpochs(partitions, ownership);
@@ -99,26 +111,45 @@ export class NodeCuts {
     };
   }
 
-  private open(id: string, storeIds: readonly number[]): string | undefined {
+  private open(id: string, storeIds: readonly number[], owner?: number): string | undefined {
     const { cuts } = this;
     const { stores, ports } = this.parts;
     if (cuts.has(id)) return undefined;
     if (id.length > CUT_BOUNDS.maxIdLength) return `ERR the id exceeds ${CUT_BOUNDS.maxIdLength} bytes`;
-    const idleSinceMs = ports.clock.monotonicMs() - CUT_BOUNDS.replaceableAfterMs;
-    for (const [otherId, other] of cuts) {
-      const isReplaceable = other.stage === 'failed' || other.usedAtMs <= idleSinceMs;
-      if (cuts.size >= CUT_BOUNDS.maxCuts && isReplaceable) this.expire(otherId, other);
+    const nowMs = ports.clock.monotonicMs();
+    const waitMs = owner === undefined ? 0 : this.nextPauseAtMs(owner) - nowMs;
+    if (waitMs > 0) return `TRYAGAIN the store has had too many backups; wait ${Math.ceil(waitMs / 1_000)} s`;
+    const maxCuts = owner === undefined ? CUT_BOUNDS.maxCuts : CUT_BOUNDS.maxConfinedCuts;
+    const peers = [...cuts].filter(([, other]) => other.owner === owner);
+    let count = peers.length;
+    for (const [otherId, other] of peers) {
+      const isReplaceable = other.stage === 'failed' || other.usedAtMs <= nowMs - CUT_BOUNDS.replaceableAfterMs;
+      if (count < maxCuts || !isReplaceable) continue;
+      this.expire(otherId, other);
+      count--;
     }
-    if (cuts.size >= CUT_BOUNDS.maxCuts) return `BUSY ${CUT_BOUNDS.maxCuts} backups or exports are in progress`;
+    if (count >= maxCuts) return `BUSY ${maxCuts} backups or exports are in progress`;
     const cut = new Cut({
       stores: stores.byId,
       storeIds,
+      owner,
       hashSeed: ports.rng.nextU32(),
       onGrowth: () => this.checkMemory(),
       onFailed: (error) => this.onFailed(error),
     });
     cuts.set(id, cut);
     return undefined;
+  }
+
+  private nextPauseAtMs(owner: number): number {
+    const { confinedPauseBurst, confinedPauseIntervalMs } = CUT_BOUNDS;
+    return (this.restedAtMs.get(owner) ?? -Infinity) - (confinedPauseBurst - 1) * confinedPauseIntervalMs;
+  }
+
+  private countPause({ owner }: Cut, nowMs: number): void {
+    if (owner === undefined) return;
+    const fromMs = Math.max(nowMs, this.restedAtMs.get(owner) ?? nowMs);
+    this.restedAtMs.set(owner, fromMs + CUT_BOUNDS.confinedPauseIntervalMs);
   }
 
   private expire(id: string, cut: Cut): void {
@@ -148,12 +179,13 @@ export class NodeCuts {
     return cut.stage === 'failed' ? `${errorStart}: ${cut.failure}` : result;
   }
 
-  /** Fails the largest cut, which is usually one whose client is slow or gone. */
+  /** Fails the largest cut, which is usually one whose client is slow or gone. Those of confined users fail first. */
   private checkMemory(): void {
     const { minSavedBytes, savedShare } = CUT_BOUNDS;
     const maxBytes = Math.floor(Math.max(minSavedBytes, savedShare * this.parts.stores.memory.limitBytes));
     if (this.savedBytes <= maxBytes) return;
-    const [largest] = this.live().toSorted((a, b) => b.savedBytes - a.savedBytes);
+    const bySize = this.live().toSorted((a, b) => b.savedBytes - a.savedBytes);
+    const largest = bySize.find(({ owner, savedBytes }) => owner !== undefined && savedBytes > 0) ?? bySize[0];
     largest.fail(new CutFailure(`more than ${maxBytes} bytes on one storage node changed before they were read`));
   }
 

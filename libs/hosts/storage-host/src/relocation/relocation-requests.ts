@@ -26,7 +26,7 @@ export interface RelocationRequestsParts {
   readonly subjects: Subjects;
   readonly nodeId: string;
   readonly stores: ReadonlyMap<number, StoreShards>;
-  readonly cuts: { readonly count: number };
+  readonly cuts: { readonly isIdle: boolean };
   /** The table that the node has saved and applied. */
   routing(): RoutingTable | undefined;
   latestMs(): number;
@@ -49,7 +49,7 @@ export class RelocationRequests {
   /** Returns `sync` if the reply depends on a sync of the log. */
   answer(number: number, word: string | undefined): boolean | 'sync' {
     const { stores, cuts, routing, latestMs } = this.parts;
-    if (word === 'idle') return cuts.count === 0;
+    if (word === 'idle') return cuts.isIdle;
     if (word === 'saved') return (routing()?.tableVersion ?? 0) >= number;
     const store = [...stores.values()].find(({ homes }) => homes?.placement.pending?.id === number);
     if (word === 'abandon') store?.homes?.abandon(store.definition);

@@ -5,6 +5,7 @@ import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { callerOf } from '../access/authorize.js';
 import { encoder, encodingOf } from '../collections/collection-pages.js';
+import { callerOf } from '../access/authorize.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
@@ -30,7 +31,8 @@ export class DiagnosticsController {
   @Get('slowlog')
   async slowLog(@Req() request: RestRequest): Promise<SlowLogReply> {
     const { count = String(DEFAULT_SLOW_LOG_ENTRIES) } = validated(SlowLogQuery, request.query);
-    const entries = await this.commands.observe(request, ['SLOWLOG', 'GET', count, 'WITHDETAILS']);
+    const words = ['SLOWLOG', 'GET', count, 'WITHDETAILS'];
+    const entries = await this.commands.observe(request, words, callerOf(request).visibleKeys());
     return { entries: entries.map(slowRequestReply), trace_url: this.options.traceUrl || null };
   }
 

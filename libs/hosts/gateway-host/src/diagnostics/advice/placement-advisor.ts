@@ -38,8 +38,8 @@ export class PlacementAdvisor {
   /** The result of the last review, by placement. */
   private advice = new Map<string, PlacementAdvice>();
   private readonly sizes = new Map<string, KeysSize & { readonly atMs: number }>();
-  /** The callers that share the running review. The limits on clients' requests bound their number. */
-  private readonly waiting: ((advice: readonly PlacementAdvice[]) => void)[] = [];
+  /** The callers that share a running review, by its `ownStore`. The limits on clients' requests bound their number. */
+  private readonly waiting = new Map<string | undefined, ((advice: readonly PlacementAdvice[]) => void)[]>();
   private windowSinceMs: number;
 
   constructor(private readonly parts: PlacementAdvisorParts) {
@@ -57,19 +57,30 @@ export class PlacementAdvisor {
     this.windowSinceMs = nowMs;
     for (const [id, { atMs }] of this.sizes) if (nowMs - atMs >= SIZE_LIFETIME_MS) this.sizes.delete(id);
     this.samples.rotate();
-    if (this.waiting.length === 0 && (!this.samples.isEmpty || this.advice.size > 0)) this.review(() => undefined);
+    if (!this.waiting.has(undefined) && (!this.samples.isEmpty || this.advice.size > 0)) this.review(() => undefined);
   }
 
-  review(done: (advice: readonly PlacementAdvice[]) => void): void {
-    if (this.waiting.push(done) > 1) return;
-    startTask(this.reviewStores(), () => {
-      for (const each of this.waiting.splice(0)) each(this.current());
+  /** A review passes over keys, so that of a confined user covers only its store. */
+  review(done: (advice: readonly PlacementAdvice[]) => void, ownStore?: string): void {
+    const callers = this.waiting.get(ownStore) ?? [];
+    if (callers.push(done) > 1) return;
+    this.waiting.set(ownStore, callers);
+    startTask(ownStore === undefined ? this.reviewStores() : this.reviewStore(ownStore), (advice) => {
+      this.waiting.delete(ownStore);
+      for (const each of callers) each(advice);
       // The review can end during a flush or in a timer, so its replies need another turn.
       this.parts.turn.open();
     });
   }
 
-  private *reviewStores(): Task {
+  private *reviewStore(name: string): Task<PlacementAdvice[]> {
+    const trafficOf = yield* waitFor<(store: TableStore) => Traffic>((done) => this.samples.collect(done));
+    const store = this.parts.stores().find((each) => each.name === name);
+    const advice = store && (yield* this.adviceFor(store, trafficOf(store)));
+    return advice === undefined ? [] : [advice];
+  }
+
+  private *reviewStores(): Task<PlacementAdvice[]> {
     const trafficOf = yield* waitFor<(store: TableStore) => Traffic>((done) => this.samples.collect(done));
     const found = new Map<string, PlacementAdvice>();
     for (const store of this.parts.stores()) {
@@ -82,6 +93,7 @@ export class PlacementAdvisor {
       const message = `transactions and scripts often cross partitions, which is slow; run ${command}`;
       if (!logged.has(command)) this.parts.logger.log('WARN', 'GATEWAY', message, { details });
     }
+    return this.current();
   }
 
   /** A store gets one command for all its prefixes, because a second command would replace the list of the first. */
