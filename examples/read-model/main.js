@@ -2,7 +2,6 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { Redis } from 'ioredis';
 
-const FEED = '__changes__:default';
 const FILE = process.env.MODEL_FILE ?? 'orders.json';
 const PREFIX = 'order:';
 /** More than the servers' clocks differ. */
@@ -14,6 +13,8 @@ redis.on('error', (error) => console.error(error.message));
 /** `after` is the id of the last change. Each order has its `fields`, and the `position` that they include. */
 let model = existsSync(FILE) ? JSON.parse(readFileSync(FILE, 'utf8')) : undefined;
 let saved;
+/** That of the store `default`, or of a team's own store. */
+let feed;
 let trimmedId = '0-0';
 
 const objectOf = (list) => Object.fromEntries(list.flatMap((name, i) => (i % 2 === 0 ? [[name, list[i + 1]]] : [])));
@@ -77,8 +78,9 @@ function save() {
 
 for (;;) {
   try {
+    feed ??= `__changes__:${objectOf(await redis.call('HELLO')).store ?? 'default'}`;
     model ??= await copyOrders();
-    const reply = await redis.call('XREAD', 'COUNT', 1000, 'BLOCK', 1000, 'STREAMS', FEED, model.after);
+    const reply = await redis.call('XREAD', 'COUNT', 1000, 'BLOCK', 1000, 'STREAMS', feed, model.after);
     for (const [id, fields] of reply?.[0][1] ?? []) {
       await apply(model, objectOf(fields));
       model.after = id;
