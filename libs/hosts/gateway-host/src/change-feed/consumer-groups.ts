@@ -83,6 +83,7 @@ export class ConsumerGroups {
       last = outcome.parts[0].upTo;
     }
     const isNew = yield* this.entries.save(key, { last, pending: [], consumers: [] }, undefined);
+    if (isNew) yield* this.entries.checkCount(keyOf(store, ''), key);
     return isNew ? { ok: true, count: 1 } : { ok: false, reason: 'exists' };
   }
 

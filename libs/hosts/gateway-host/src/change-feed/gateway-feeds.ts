@@ -17,6 +17,9 @@ import { ConsumerGroups } from './consumer-groups.js';
 import { GroupEntries, type GroupEntryPorts } from './group-entries.js';
 import { NodeClient } from './node-client.js';
 
+/** The groups of all stores are in one store, so a team's do not count against its own memory limit. */
+const CONFINED_GROUP_LIMITS = { maxGroups: 32, maxGroupChars: 2 * 1024 * 1024 } as const;
+
 export interface GatewayFeedsParts extends GroupEntryPorts {
   readonly localTraces: LocalTraces;
 }
@@ -25,6 +28,7 @@ export class GatewayFeeds {
   private readonly feeds: ChangeFeeds;
   private readonly replays: ChangeFeeds;
   private readonly groups: ConsumerGroups;
+  private readonly confinedGroups: ConsumerGroups;
 
   constructor(private readonly parts: GatewayFeedsParts) {
     const { clock, timers, localTraces } = parts;
@@ -33,6 +37,7 @@ export class GatewayFeeds {
     const read = (request: FeedRequest): Task<FeedOutcome> =>
       waitFor((done) => this.feeds.read(request, localTraces.keep(done)));
     this.groups = new ConsumerGroups(new GroupEntries(parts), read, clock);
+    this.confinedGroups = new ConsumerGroups(new GroupEntries(parts, CONFINED_GROUP_LIMITS), read, clock);
   }
 
   /** Reads changes. Calls back once; a blocking request can take much longer than the request timeout. */
@@ -51,7 +56,8 @@ export class GatewayFeeds {
   }
 
   *useGroup(session: GatewaySession, request: GroupRequest): Task<GroupOutcome> {
-    const use = (isGone: () => boolean): Task<GroupOutcome> => this.groups.use(request, isGone);
+    const groups = session.ownStore === undefined ? this.groups : this.confinedGroups;
+    const use = (isGone: () => boolean): Task<GroupOutcome> => groups.use(request, isGone);
     try {
       return yield* request.type === 'read' ? asClient(session, [request], request.blockMs, use) : use(() => false);
     } finally {

@@ -21,7 +21,11 @@ export interface FoundGroup {
 
 /** Each method throws RespError if it fails. */
 export class GroupEntries {
-  constructor(private readonly ports: GroupEntryPorts) {}
+  /** The limits apply to each store, and to the key and the state of each group. */
+  constructor(
+    private readonly ports: GroupEntryPorts,
+    private readonly limits?: { readonly maxGroups: number; readonly maxGroupChars: number },
+  ) {}
 
   /** Creates the groups' store if it does not exist. It holds the groups of every store, so it gets the highest replication factor of any. */
   *prepare(): Task {
@@ -45,14 +49,20 @@ export class GroupEntries {
 
   /** Replaces the entry that has this tag, or creates one if `tag` is undefined. Returns false after a concurrent update. */
   *save(key: string, state: GroupState, tag: string | undefined): Task<boolean> {
-    const value = yield* this.run(
-      'HC.SET',
-      key,
-      groupText(state),
-      ...(tag === undefined ? ['IFABSENT'] : ['IFTAG', tag]),
-    );
+    const text = groupText(state);
+    const { maxGroupChars = Infinity } = this.limits ?? {};
+    if (key.length + text.length > maxGroupChars)
+      throw new RespError(`ERR the group's names and pending changes would exceed ${maxGroupChars} characters`);
+    const value = yield* this.run('HC.SET', key, text, ...(tag === undefined ? ['IFABSENT'] : ['IFTAG', tag]));
     if (value instanceof RespError && value.code !== 'PRECONDITION') throw value;
     return !(value instanceof RespError);
+  }
+
+  /** Removes a new group if its store has too many. Counting afterwards also covers the groups that are created at the same time. */
+  *checkCount(prefix: string, newKey: string): Task {
+    if (this.limits === undefined || (yield* this.keysWith(prefix)).length <= this.limits.maxGroups) return;
+    yield* this.remove(newKey);
+    throw new RespError(`ERR the feed has ${this.limits.maxGroups} groups; only an operator can create more`);
   }
 
   /** The prefix must have no special characters of a glob. */

@@ -100,6 +100,19 @@ describe('STORE ALTER of a team', () => {
     expect(owner.run('store alter red maxmemory 9mb')).toBe('OK');
   });
 
+  it('does not let the groups of its feed fill the nodes', () => {
+    const { red, blue, operator } = teams();
+    const create = ({ run }, store: string, group: string) =>
+      run(['xgroup', 'create', `__changes__:${store}`, group, '0']);
+    expect([red.run('store alter red changes keys'), blue.run('store alter blue changes keys')]).toEqual(['OK', 'OK']);
+    for (let i = 0; i < 32; i++) expect(create(red, 'red', `g${i}`)).toBe('OK');
+    expect(create(red, 'red', 'more')).toMatch(/^-ERR the feed has 32 groups/);
+    expect([create(blue, 'blue', 'more'), create(operator, 'red', 'more')]).toEqual(['OK', 'OK']);
+    const join = (letter: string) =>
+      red.run(['xgroup', 'createconsumer', '__changes__:red', 'g0', letter.repeat(720_000)]);
+    expect([...'abc'].map(join)).toEqual([1, 1, expect.stringMatching(/^-ERR the group's names/)]);
+  });
+
   it('names prefixes, but does not keep the cluster busy with them', () => {
     const { cluster, red, blue, operator, partsOf, storeOf } = teams();
     for (const key of manyKeys(8)) red.run(`set a:${key} 1`);
