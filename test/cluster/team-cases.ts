@@ -1,6 +1,8 @@
 // Two teams share a cluster. Their programs get only the URL that `hypercache stores create` prints, and use the same names.
 import { randomBytes } from 'node:crypto';
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Queue, Worker } from 'bullmq';
@@ -110,6 +112,58 @@ export function teamCases(gateways: () => readonly ServiceProcess[], declareFaul
     });
   const workAll = () => Promise.all(teams.map((team) => team.work()));
   afterAll(() => Promise.all(teams.map((team) => team.stop())));
+
+  it(
+    'lets a team look after its store with the printed URL',
+    async () => {
+      const { stdout, stderr } = await create(0, 'orders', '--maxmemory', '4mb', '--user', 'orders');
+      expect(stderr).toContain('load balancer');
+      const url = stdout.trim();
+      const { username, password } = new URL(url);
+      const folder = mkdtempSync(join(tmpdir(), 'hc-team-'));
+      const file = join(folder, 'orders.backup');
+      const team = new Redis(url).on('error', ignore);
+      const env = { REDIS_URL: url, MODEL_FILE: join(folder, 'orders.json') };
+      let example: ReturnType<typeof spawn> | undefined;
+      try {
+        expect(await team.call('STORE', 'ALTER', 'orders', 'TOGETHER', 'order:')).toBe('OK');
+        await team.hset('order:1', 'status', 'open');
+        const login = ['--gateways', url];
+        expect((await hypercache('backup', file, ...login)).stdout).toMatch(/^Backed up 1 key, 1 store.* paused for/);
+        await team.hset('order:1', 'status', 'lost');
+        expect((await hypercache('restore', file, '--overwrite', ...login)).stdout).toContain('Restored 1 key');
+
+        expect(await team.call('STORE', 'ALTER', 'orders', 'CHANGES', 'values')).toBe('OK');
+        let output = '';
+        example = spawn(process.execPath, [join(ROOT, 'examples/read-model/main.js')], { env });
+        example.stdout!.on('data', (chunk) => (output += chunk));
+        await until('the example has copied the order', () => output.includes('open=1'), PATIENCE_MS);
+        await team.hset('order:1', 'status', 'paid');
+        await until('the example has followed the feed', () => output.includes('paid=1'), PATIENCE_MS);
+        expect(await team.call('HOTKEYS')).toEqual([expect.arrayContaining(['order:1', 'orders'])]);
+        expect(await team.call('STORE', 'ADVICE')).toEqual([]);
+
+        const headers = { authorization: `Basic ${btoa(`${username}:${password}`)}` };
+        const base = `http://127.0.0.1:${gateways()[0].ports.httpPort}/api/v1`;
+        expect(await run('CONFIG', 'SET', 'slowlog-log-slower-than', '0')).toBe('OK');
+        await Promise.all([run('GET', 'SECRET'), team.get('own')]);
+        const slowLog = await (await fetch(`${base}/cluster/slowlog?count=100`, { headers })).text();
+        expect([slowLog.includes('"own"'), slowLog.includes('SECRET')]).toEqual([true, false]);
+        const raising = { method: 'PATCH', headers: { ...headers, 'content-type': 'application/json' } };
+        expect((await fetch(`${base}/stores/orders`, { ...raising, body: '{"memory_limit_bytes":0}' })).status).toBe(
+          403,
+        );
+      } finally {
+        example?.kill();
+        team.disconnect();
+        rmSync(folder, { recursive: true, force: true });
+        await run('CONFIG', 'SET', 'slowlog-log-slower-than', 'default');
+        await run('ACL', 'DELUSER', 'orders');
+        await run('STORE', 'DROP', 'orders');
+      }
+    },
+    LIMIT_MS,
+  );
 
   describeWith(PROGRAM_PREREQUISITES, 'two teams', () => {
     it(

@@ -12,7 +12,6 @@ import { startTask, type Task } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import type { Words } from '#libs/protocol/rdb';
 import type { RespValue } from '#libs/protocol/resp';
-import { identityOf } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 
 const ID_WORDS = 4;
@@ -23,8 +22,9 @@ export function* takeCut(rng: Rng, caller: ProcedureCaller, storeIds: readonly n
   // The steps do not wait for replicas, which would lengthen the pause. The reads confirm the cut instead.
   const send = (step: string, rest: Words = []): Task<RespValue> =>
     caller.ask(['CONSISTENCY', 'ONE', 'HC.CUT', step, id, ...rest]);
-  // SYNC takes its cut in a step, which acts for the client.
-  const isConfined = identityOf(caller.session as GatewaySession).permissions?.ownStore !== undefined;
+  // SYNC takes its cut in a step, which has no rules of its own and acts for the client.
+  const { permissions, actsFor } = caller.session as GatewaySession;
+  const isConfined = (permissions ?? actsFor?.().permissions)?.ownStore !== undefined;
   try {
     accepted(yield* send('open', isConfined ? [String(storeIds[0]), CONFINED_CUT] : storeIds.map(String)));
     const pausedAtMs = caller.monotonicMs();

@@ -24,6 +24,8 @@ export interface ClientIdentity {
   readonly seesAuthors: boolean;
   /** The client's command, if the session runs its steps. */
   readonly via?: string;
+  /** Absent for a REST client. */
+  readonly permissions?: Permissions | undefined;
 }
 
 export class ClientState {
@@ -47,7 +49,7 @@ export class ClientState {
   /** Set if the session runs the commands of another client. */
   actsFor: (() => ClientIdentity) | undefined = undefined;
   /** The session's own identity when it was last needed. */
-  identity: (ClientIdentity & { readonly permissions: Permissions | undefined }) | undefined = undefined;
+  identity: ClientIdentity | undefined = undefined;
   /** True while the client's last command is a cluster change that has no reply yet. */
   awaitsChange = false;
   noEvict = false;

@@ -5,7 +5,6 @@ import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { callerOf } from '../access/authorize.js';
 import { encoder, encodingOf } from '../collections/collection-pages.js';
-import { callerOf } from '../access/authorize.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
