@@ -17,7 +17,7 @@ export type { FeedOutcome, FeedPart, FeedRange, FeedRequest } from './feed/feed-
 export { absentReplyBytes } from './table/absent-replies.js';
 export { aclCategories } from './table/acl-categories.js';
 export { AclLog } from './acl/acl-log-entries.js';
-export { type Denial, DENIAL_REASONS, denialError } from './acl/denial.js';
+export { type Denial, DENIAL_REASONS, denialError, NO_DATABASE_ACCESS } from './acl/denial.js';
 export { isListingFinal, withoutHiddenKeys } from './acl/hidden-keys.js';
 export { DATABASE_ERRORS, databaseArgument, isDatabaseError } from './arguments/database-argument.js';
 export { isScriptCall, type ScriptCallCommand } from './scripting/script-call-command.js';

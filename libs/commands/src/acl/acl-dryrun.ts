@@ -8,7 +8,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import { denialText } from './denial.js';
 import { Permissions } from './permissions.js';
 
-/** ACL DRYRUN username command [arg ...]: checks the command as if the user ran it in this connection's store, or logged in on it. */
+/** ACL DRYRUN username command [arg ...]: checks the command as if the user ran it in this connection's store and database, or logged in on it. */
 export const aclDryrun = defineGatewayCommand({
   id: 180,
   name: 'acl|dryrun',
@@ -43,8 +43,8 @@ function run(context: GatewayContext): void {
     const { arity } = command;
     if (arity > 0 ? tried.count !== arity : tried.count < -arity)
       return void failWith(context, wrongArityText(command));
-    const denial = permissions?.denial(command, tried, store);
-    if (denial !== undefined) return reply.bulk(latin1Bytes(denialText(denial)));
+    const denial = permissions?.denial(command, tried, store, session.database);
+    if (denial !== undefined) return reply.bulk(latin1Bytes(denialText(denial, name)));
     if (command !== consistency || tried.count <= 2) return reply.ok();
   }
 }

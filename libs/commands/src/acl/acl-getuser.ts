@@ -1,4 +1,4 @@
-import { ALL_RIGHTS, channelRules, keyRules, type Selector, storeRules } from '#libs/control/cluster';
+import { ALL_RIGHTS, channelRules, databaseRules, keyRules, type Selector, storeRules } from '#libs/control/cluster';
 import { type ReplyMap, textSet, writeData } from '../context/reply-data.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
@@ -34,8 +34,8 @@ function run(context: GatewayContext): void {
     flags: textSet(flags),
     passwords: user.passwordHashes,
     ...redisFields(root),
-    selectors: selectors.map((selector) => ({ ...redisFields(selector), ...storeField(selector) })),
-    ...storeField(root),
+    selectors: selectors.map((selector) => ({ ...redisFields(selector), ...limitFields(selector) })),
+    ...limitFields(root),
   });
 }
 
@@ -47,7 +47,11 @@ function redisFields(selector: Selector): ReplyMap {
   };
 }
 
-/** The field comes last and only if there is a store rule, because some clients read the reply by position. */
-function storeField(selector: Selector): ReplyMap {
-  return selector.stores === 'all' ? {} : { stores: storeRules(selector).join(' ') };
+/** These fields come last and only if there is such a rule, because some clients read the reply by position. */
+function limitFields(selector: Selector): ReplyMap {
+  const { stores, databases } = selector;
+  return {
+    ...(stores !== 'all' && { stores: storeRules(selector).join(' ') }),
+    ...(databases && { databases: databases.length === 0 ? '' : databaseRules(selector)[0] }),
+  };
 }

@@ -9,8 +9,13 @@ const SIMPLE_STRING = 0x2b;
 type Listing = NonNullable<CommandRow['listsKeys']>;
 
 /** Whether the storage nodes' reply can go to the client as it is. */
-export function isListingFinal(listing: Listing, permissions: Permissions | undefined, store: string): boolean {
-  return listing !== 'series' && permissions?.showsAllKeys(store) !== false;
+export function isListingFinal(
+  listing: Listing,
+  permissions: Permissions | undefined,
+  store: string,
+  database: number,
+): boolean {
+  return listing !== 'series' && permissions?.showsAllKeys(store, database) !== false;
 }
 
 export function withoutHiddenKeys(
@@ -18,9 +23,10 @@ export function withoutHiddenKeys(
   listing: Listing,
   permissions: Permissions | undefined,
   store: string,
+  database: number,
 ): Uint8Array {
   const shows = (buffer: Uint8Array, offset = 0, length = buffer.length): boolean =>
-    permissions?.showsKey(store, buffer, offset, length) !== false;
+    permissions?.showsKey(store, buffer, offset, length, database) !== false;
   const list = new ReplyReader();
   if (!list.open(reply, 0, reply.length) || list.isError) return reply;
   if (listing === 'series') return finishSeries(reply, (key) => shows(key));

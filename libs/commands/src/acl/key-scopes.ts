@@ -57,10 +57,12 @@ function abilitiesOfRules(rules: readonly string[], table: CommandDirectory): Ab
 }
 
 function wordsOf(selector: Selector, { reads, writes }: Abilities): readonly string[] {
-  const { keys, stores } = selector;
+  const { keys, stores, databases } = selector;
+  if (databases?.length === 0) return [];
   const words = (keys === 'all' ? [{ pattern: '*', mode: 'RW' }] : keys).flatMap(({ pattern, mode }) => {
     const isWritable = writes && mode.includes('W');
-    if (reads && mode.includes('R')) return (isWritable ? '~' : '<') + pattern;
+    // The databases of a store share their dictionaries, so reading only some of them does not count.
+    if (reads && databases === undefined && mode.includes('R')) return (isWritable ? '~' : '<') + pattern;
     return isWritable ? `>${pattern}` : [];
   });
   if (stores === 'all' || allowsAllStores(selector)) return words;

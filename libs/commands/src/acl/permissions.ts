@@ -1,6 +1,6 @@
 /** Checks requests against the ACL rules of one user. Every path that runs a command for a user calls `denial`. */
 import { allowsAllStores, confiningStore, isUnrestricted, type UserRules } from '#libs/control/cluster';
-import { latin1Bytes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, latin1Bytes } from '#libs/foundation/kernel';
 import { channelPrefixOf } from '#libs/protocol/resp';
 import { type Request, requestOfWords } from '../arguments/request.js';
 import type { CommandDirectory } from '../table/command-directory.js';
@@ -14,6 +14,8 @@ export class Permissions {
   readonly ownStore: string | undefined;
   /** The start of the internal names of the user's channels. Empty if they are shared. */
   readonly channelPrefix: string;
+  /** Whether a selector has a rule for databases. */
+  readonly limitsDatabases: boolean;
   private readonly selectors: readonly SelectorCheck[];
 
   private constructor(
@@ -22,6 +24,7 @@ export class Permissions {
   ) {
     this.ownStore = confiningStore(rules);
     this.channelPrefix = rules.hasPrivateChannels ? channelPrefixOf(this.ownStore ?? '') : '';
+    this.limitsDatabases = [rules.root, ...rules.selectors].some(({ databases }) => databases !== undefined);
     const maySelect = (store: string): boolean => this.maySelect(store);
     const user = { ownStore: this.ownStore, maySelect };
     this.selectors = [rules.root, ...rules.selectors].map((selector) => new SelectorCheck(selector, table, user));
@@ -34,15 +37,23 @@ export class Permissions {
   }
 
   /**
-   * Returns why the request may not run with `store` selected, or undefined if one selector allows all of it. If all
+   * Returns why the request may not run in `database` of `store`, or undefined if one selector allows all of it. If all
    * selectors refuse, the denial is from the one whose check got furthest. A command that wraps another command is
    * checked alone, so the caller must check the inner one too. `isSelected` is false if the caller has named the
    * store without SELECT, as on REST.
    */
-  denial(command: CommandRow, request: Request, store: string, isSelected = true): Denial | undefined {
+  denial(
+    command: CommandRow,
+    request: Request,
+    store: string,
+    database: number,
+    isSelected = true,
+  ): Denial | undefined {
     let furthest: Denial | undefined;
     for (const selector of this.selectors) {
-      const denial = selector.denial(command, request, store, isSelected);
+      const denial =
+        selector.databaseDenial(command, request, store, database) ??
+        selector.denial(command, request, store, isSelected);
       if (denial === undefined) return undefined;
       if (furthest === undefined || rankOf(denial) > rankOf(furthest)) furthest = denial;
     }
@@ -68,27 +79,41 @@ export class Permissions {
   }
 
   /** Whether the user may learn of a key in a store, as from KEYS or a keyspace notification. */
-  showsKey(store: string, buffer: Uint8Array, offset: number, length: number): boolean {
-    return this.selectors.some((each) => each.allowsKey('R', buffer, offset, length) && each.allowsStore(store));
+  showsKey(store: string, buffer: Uint8Array, offset: number, length: number, database = ALL_DATABASES): boolean {
+    return this.selectors.some((each) => each.allowsKey('R', buffer, offset, length) && covers(each, store, database));
   }
 
-  readableBy(command: CommandRow, request: Request, store: string): (key: Uint8Array) => boolean {
-    const selectors = this.selectors.filter((each) => each.allowsCommand(command, request) && each.allowsStore(store));
+  /** Whether {@link showsKey} may hold for some database. */
+  showsKeyAnywhere(store: string, key: Uint8Array): boolean {
+    return this.selectors.some((each) => each.allowsKey('R', key, 0, key.length) && each.allowsStore(store));
+  }
+
+  readableBy(command: CommandRow, request: Request, store: string, database: number): (key: Uint8Array) => boolean {
+    const selectors = this.selectors.filter(
+      (each) => each.allowsCommand(command, request) && covers(each, store, database),
+    );
     return (key) => selectors.some((each) => each.allowsKey('R', key, 0, key.length));
   }
 
-  showsAllKeys(store: string): boolean {
-    return this.selectors.some((each) => each.allowsAllKeysOf('*', 'R') && each.allowsStore(store));
+  showsAllKeys(store: string, database = ALL_DATABASES): boolean {
+    return this.selectors.some((each) => each.allowsAllKeysOf('*', 'R') && covers(each, store, database));
   }
 
-  shownPatterns(store: string): readonly Uint8Array[] | undefined {
-    if (this.showsAllKeys(store)) return undefined;
-    return this.selectors.flatMap((each) => (each.allowsStore(store) ? each.readablePatterns() : []));
+  shownPatterns(store: string, database = ALL_DATABASES): readonly Uint8Array[] | undefined {
+    if (this.showsAllKeys(store, database)) return undefined;
+    return this.selectors.flatMap((each) => (covers(each, store, database) ? each.readablePatterns() : []));
   }
 
   /** Returns those of the keys that one selector lets the user write with this request, which does not name them. */
-  writableKeys(command: CommandRow, request: Request, store: string, keys: readonly Uint8Array[]): Uint8Array[] {
-    const selectors = this.selectors.filter((each) => each.denial(command, request, store, true) === undefined);
+  writableKeys(
+    command: CommandRow,
+    request: Request,
+    { store, database }: { readonly store: string; readonly database: number },
+    keys: readonly Uint8Array[],
+  ): Uint8Array[] {
+    const selectors = this.selectors.filter(
+      (each) => each.allowsDatabase(database) && each.denial(command, request, store, true) === undefined,
+    );
     return keys.filter((key) => selectors.some((each) => each.allowsKey('W', key, 0, key.length)));
   }
 
@@ -101,7 +126,10 @@ export class Permissions {
 
   /** Whether a blocked read of a store's change feed may still be answered. */
   showsFeed(store: string, isSelected: boolean): boolean {
-    return this.selectors.some((each) => each.allowsAllKeysOf('*', 'R') && each.allowsEntries(store, isSelected));
+    return this.selectors.some(
+      (each) =>
+        each.allowsAllKeysOf('*', 'R') && each.allowsDatabase(ALL_DATABASES) && each.allowsEntries(store, isSelected),
+    );
   }
 
   /** Whether a subscription may stay after the rules have changed. */
@@ -113,8 +141,14 @@ export class Permissions {
   private maySelect(store: string): boolean {
     const select = this.table.byName('select');
     const request = requestOfWords(['select', store].map(latin1Bytes));
-    return select !== undefined && this.denial(select, request, store) === undefined;
+    return (
+      select !== undefined && this.selectors.some((each) => each.denial(select, request, store, true) === undefined)
+    );
   }
+}
+
+function covers(selector: SelectorCheck, store: string, database: number): boolean {
+  return selector.allowsDatabase(database) && selector.allowsStore(store);
 }
 
 function rankOf({ reason, argument = 0 }: Denial): number {

@@ -6,6 +6,7 @@ import {
   type ClusterUser,
   editedUser,
   EMPTY_SELECTOR,
+  isDatabaseList,
   isLoginEdit,
   newUser,
   NO_RIGHTS,
@@ -32,6 +33,7 @@ export const MAX_RULES = 1024;
 const MAX_QUOTED_CHARS = 128;
 
 const SYNTAX = 'Syntax error';
+const BAD_DATABASE = 'The provided database ID is out of range';
 const UNKNOWN_NAME = 'Unknown command or category name in ACL';
 const BAD_HASH = 'The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters';
 const UNKNOWN_PASSWORD = 'The password you are trying to remove from the user does not exist';
@@ -64,7 +66,7 @@ export function parseConfiguredRules(text: string, table: CommandDirectory): Use
   const read = readRules({ ...newUser('configured'), rules: NO_RIGHTS }, words, table);
   if ('fault' in read) return { fault: read.fault.replace('ACL SETUSER modifier', 'rule') };
   const fault = read.edits.some(isLoginEdit)
-    ? 'on, off, reset and passwords are not rules here: name only commands, keys, channels and stores'
+    ? 'on, off, reset and passwords are not rules here: name only commands, keys, channels, stores and databases'
     : userFault(read.user);
   return fault === undefined ? (read.user.rules ?? NO_RIGHTS) : { fault };
 }
@@ -109,6 +111,7 @@ function selectorFault(start: Selector, rules: readonly string[], table: Command
     if (fault !== undefined) return fault;
     const next = withSelectorRule(selector, rule);
     if (next === undefined || next === selector) {
+      if (isDatabaseList(rule)) return BAD_DATABASE;
       if (rule.startsWith('&') && selector.channels === 'all') return afterAll('channels', 'channels');
       return /^[~%]/.test(rule) && selector.keys === 'all' ? afterAll('keys', 'patterns') : SYNTAX;
     }

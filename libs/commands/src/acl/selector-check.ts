@@ -1,12 +1,13 @@
 /** One selector, prepared for checking requests. */
 import { allowsAllStores, DEFAULT_STORE_NAME, type KeyMode, type Selector } from '#libs/control/cluster';
-import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, latin1Bytes, latin1Text, MAX_DATABASES } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import { argumentText, type Request } from '../arguments/request.js';
+import { usesDatabase } from '../connection/missing-database.js';
 import type { CommandDirectory } from '../table/command-directory.js';
 import { accessOfKey, hasKeys, keyIndexes } from '../table/command-keys.js';
 import type { CommandRow, KeyAccess } from '../table/command-row.js';
-import type { Use } from '../table/request-uses.js';
+import { SELECTED_DATABASE, type Use } from '../table/request-uses.js';
 import { AllowedCommands } from './allowed-commands.js';
 import type { Denial } from './denial.js';
 import { coversWholeServer } from './whole-server.js';
@@ -55,6 +56,29 @@ export class SelectorCheck {
       }
     }
     return this.selector.keys !== 'all' && hasKeys(command) ? this.denialOfKeys(command, request) : undefined;
+  }
+
+  /** The part of the check that comes before {@link denial}. */
+  databaseDenial(command: CommandRow, request: Request, store: string, selected: number): Denial | undefined {
+    if (this.selector.databases === undefined) return undefined;
+    if (command.databases === undefined) {
+      const isAllowed = command.flags.includes('admin')
+        ? !this.administersStore(command, request, store)
+        : this.allowsDatabase(selected) || command.ignoresEntries === true || !usesDatabase(command);
+      return isAllowed ? undefined : { reason: 'database', object: command.name };
+    }
+    for (const database of command.databases(request)) {
+      if (this.allowsDatabase(database === SELECTED_DATABASE ? selected : database)) continue;
+      const isNamed = database !== SELECTED_DATABASE && database !== ALL_DATABASES;
+      return { reason: 'database', object: isNamed ? String(database) : command.name };
+    }
+    return undefined;
+  }
+
+  /** Only a selector without a database rule allows {@link ALL_DATABASES}. */
+  allowsDatabase(database: number): boolean {
+    const { databases } = this.selector;
+    return databases === undefined || (database < MAX_DATABASES && databases.includes(database));
   }
 
   allowsCommand(command: CommandRow, request: Request): boolean {
@@ -108,6 +132,12 @@ export class SelectorCheck {
   private leavesOwnStore(command: CommandRow): boolean {
     // Commands with keys are the hot path, and none of them covers the server.
     return this.user.ownStore !== undefined && command.keys.first === 0 && coversWholeServer(command);
+  }
+
+  private administersStore(command: CommandRow, request: Request, store: string): boolean {
+    if (command.route !== 'gateway') return command.ignoresEntries !== true;
+    const uses = command.uses?.(request, store, this.user.ownStore) ?? [];
+    return uses.some(({ kind }) => kind === 'store' || kind === 'entries' || kind === 'all-stores');
   }
 
   private denialOfUse(use: Use, request: Request, selected: string | undefined): Denial | undefined {

@@ -5,7 +5,7 @@ import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { READS_ALL_KEYS } from '../table/request-uses.js';
+import { EVERY_DATABASE, READS_ALL_KEYS } from '../table/request-uses.js';
 import { isSelection } from './key-selection.js';
 
 const ARGUMENTS = [
@@ -22,6 +22,7 @@ const COMMON = {
   since: 'hypercache',
   uses: () => [READS_ALL_KEYS],
   categories: ['keyspace'],
+  databases: EVERY_DATABASE,
   complexity: 'O(N) where N is the size of the chunk.',
   tips: ['nondeterministic_output'],
   execute,

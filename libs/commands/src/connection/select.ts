@@ -1,5 +1,5 @@
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
-import { latin1Text } from '#libs/foundation/kernel';
+import { latin1Text, MAX_DATABASES } from '#libs/foundation/kernel';
 import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
 import { wrongArityText } from '../table/command-errors.js';
 import { SETS_CONNECTION_STATE } from '../table/command-order.js';
@@ -21,6 +21,7 @@ export const select = defineGatewayCommand({
   group: 'connection',
   since: '1.0.0',
   uses: (request, _selected, ownStore) => [{ kind: 'store', name: storeOf(request, ownStore) }],
+  databases: (request) => [databaseOf(request, MAX_DATABASES)].filter((database) => !isDatabaseError(database)),
   summary: 'Changes the database, or the store, of the connection.',
   complexity: 'O(1)',
   arguments: [

@@ -62,8 +62,11 @@ export interface ProcedureCaller {
   readonly cursors: Cursors;
   /** The store in the latest cluster table, or undefined if it has been dropped. */
   store(): TableStore | undefined;
-  /** Returns the error if the user may not run the command with these further uses. `isQuiet` keeps it out of ACL LOG. */
-  refusal(uses: readonly Use[], isQuiet?: boolean): string | undefined;
+  /**
+   * Returns the error if the user may not run the command with these further uses. `isQuiet` keeps it out of ACL LOG.
+   * `database` defaults to the caller's.
+   */
+  refusal(uses: readonly Use[], isQuiet?: boolean, database?: number): string | undefined;
   /** Returns those of the keys that the user may now write with this command. */
   writableKeys(keys: readonly Uint8Array[]): readonly Uint8Array[];
   /** Returns the error once the client has disconnected, or the gateway stops. */

@@ -10,6 +10,7 @@ import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { storingIn } from '../cross-partition/import-keys.js';
 import { dropLinks } from '../series/follow-rename.js';
+import { selectedAndOption } from '../table/request-uses.js';
 
 /** COPY source destination [DB n] [REPLACE]: 1 if the key was copied. The expiry is copied too. */
 export const copy = defineStorageCommand({
@@ -26,6 +27,7 @@ export const copy = defineStorageCommand({
   ],
   notifications: { stored: 'copy_to' },
   crossesDatabases: true,
+  databases: selectedAndOption('db', 3),
   group: 'generic',
   since: '6.2.0',
   summary: 'Copies the value and the expiry of a key to another key.',

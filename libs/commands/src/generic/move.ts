@@ -6,6 +6,7 @@ import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
+import { databasesAt, SELECTED_DATABASE } from '../table/request-uses.js';
 
 /** MOVE key db */
 export const move = defineStorageCommand({
@@ -18,6 +19,7 @@ export const move = defineStorageCommand({
   keyAccess: [['RW', 'access', 'update']],
   notifications: { stored: 'move_to', removed: 'move_from' },
   crossesDatabases: true,
+  databases: (request) => [SELECTED_DATABASE, ...databasesAt(request, 2)],
   group: 'generic',
   since: '1.0.0',
   summary: 'Moves a key and its expiry to another database, unless the key exists there.',

@@ -13,6 +13,7 @@ import { ChangeOptions, FILTER_OPTIONS, NO_AUTHORS } from './change-options.js';
 import { type NamedKey, RESTORE_MODES, type ShardFacts } from './entry-history.js';
 import { hexArgument } from './hex-argument.js';
 import { NO_HISTORY } from './no-history.js';
+import { EVERY_DATABASE } from '../table/request-uses.js';
 
 const OPTIONS = [...FILTER_OPTIONS, 'named', 'own', 'pairs', 'details', 'began', 'force', 'group'];
 const ALL_KEYS = { kind: 'keys', pattern: '*', mode: 'RW' } as const;
@@ -24,6 +25,7 @@ const SHARED = {
   notifications: { stored: 'hc.restore' },
   group: 'hypercache',
   since: 'hypercache',
+  databases: EVERY_DATABASE,
   uses: (request) => (usesOtherDatabase(request) ? [ALL_KEYS, { kind: 'command', name: 'select' }] : [ALL_KEYS]),
   categories: ['keyspace', 'dangerous'],
   complexity: 'O(N) where N is the number of versions looked at.',

@@ -64,7 +64,7 @@ function run(context: GatewayContext): void {
     pattern,
     needsHistory: !isUsed('erasureWithoutHistory', cluster.featureLevel),
     isDryRun: options.has('dryrun'),
-    shows: context.visibleKeys()?.readableBy(historyForget, request, session.store) ?? (() => true),
+    shows: context.visibleKeys()?.readableBy(historyForget, request, session.store, session.database) ?? (() => true),
   };
   context.proceed('store', (procedure) => new Erasure(procedure, query).run());
 }

@@ -71,7 +71,7 @@ function run(context: GatewayContext): void {
     partitionCount,
     count: Math.min(Number(countText), MAX_CHANGES),
     words: [options.get('match') ?? '*', ...filters],
-    shows: context.visibleKeys()?.readableBy(historyScan, request, session.store) ?? (() => true),
+    shows: context.visibleKeys()?.readableBy(historyScan, request, session.store, session.database) ?? (() => true),
   };
   context.proceed('store', (procedure) => new Listing(procedure, query).page(Number(cursor[1]), cursor[2] ?? '-'));
 }

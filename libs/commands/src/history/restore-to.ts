@@ -8,7 +8,7 @@ import { argumentIs, argumentText, type Request } from '../arguments/request.js'
 import { knowsStores } from '../store/known-store.js';
 import { NO_TIME } from './no-history.js';
 import { pastTime, replyOutcome, type RestoreRequest } from './restore-request.js';
-import { type Use } from '../table/request-uses.js';
+import { selectedAndOption, type Use } from '../table/request-uses.js';
 import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
 
 /**
@@ -24,6 +24,7 @@ export const restoreTo = defineGatewayCommand({
   group: 'hypercache',
   since: 'hypercache',
   uses,
+  databases: selectedAndOption('into', 4),
   categories: ['keyspace', 'dangerous'],
   summary: 'Restores all matching keys to an earlier time, if their store keeps a history.',
   complexity: 'O(N) where N is the size of the history of the keys that have the fixed prefix of the pattern.',

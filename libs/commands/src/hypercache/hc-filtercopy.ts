@@ -3,7 +3,7 @@ import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { quotedText } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { READS_ALL_KEYS } from '../table/request-uses.js';
+import { EVERY_DATABASE, READS_ALL_KEYS } from '../table/request-uses.js';
 
 const MAX_VERSION_CHARS = 64;
 
@@ -22,6 +22,7 @@ export const hcFiltercopy = defineStorageCommand({
   group: 'store',
   since: 'hypercache',
   uses: () => [READS_ALL_KEYS],
+  databases: EVERY_DATABASE,
   categories: ['dangerous'],
   summary: 'Returns a copy of the filter of a partition. Gateways use this command internally.',
   complexity: 'O(N) where N is the size of the table.',

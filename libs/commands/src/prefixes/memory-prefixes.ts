@@ -67,14 +67,16 @@ function run(context: GatewayContext): void {
   if (typeof options === 'string') return reply.error(options);
   if (!knowsStores(context)) return;
   const { partitionCount } = cluster;
-  const { database: selected } = session;
-  const patterns = context.visibleKeys()?.shownPatterns(session.store);
+  const { store, database: selected } = session;
+  const visible = context.visibleKeys();
   context.proceed('store', function* (procedure) {
-    // A user who may not run SELECT sees only the connection's database.
+    // A user who may not SELECT every database sees only the connection's database.
     const isAll = options.database === ALL_DATABASES;
-    const refusal = options.database === selected ? undefined : procedure.caller.refusal(SELECTS, isAll);
+    const refusal =
+      options.database === selected ? undefined : procedure.caller.refusal(SELECTS, isAll, options.database);
     if (refusal !== undefined && !isAll) throw new RespError(refusal);
     const database = refusal === undefined ? options.database : selected;
+    const patterns = visible?.shownPatterns(store, database);
     const keys = yield* countKeys(procedure);
     return yield* survey(procedure, { ...options, database, partitionCount, keys, patterns });
   });

@@ -1,6 +1,7 @@
 import { FLUSH_MODE } from '../table/argument-docs.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { flush } from './flush.js';
+import { EVERY_DATABASE } from '../table/request-uses.js';
 
 /** FLUSHALL [ASYNC | SYNC] */
 export const flushall = defineStorageCommand({
@@ -10,6 +11,7 @@ export const flushall = defineStorageCommand({
   route: 'all',
   merge: 'ok',
   flags: ['write'],
+  databases: EVERY_DATABASE,
   notifications: 'implied',
   group: 'server',
   since: '1.0.0',

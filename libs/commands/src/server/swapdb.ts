@@ -3,6 +3,7 @@ import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
+import { databasesAt } from '../table/request-uses.js';
 
 /** SWAPDB index1 index2 */
 export const swapdb = defineStorageCommand({
@@ -12,6 +13,7 @@ export const swapdb = defineStorageCommand({
   route: 'all',
   merge: 'ok',
   needsStandalone: true,
+  databases: (request) => databasesAt(request, 1, 2),
   flags: ['write', 'fast'],
   notifications: 'none',
   group: 'server',

@@ -7,6 +7,7 @@ import { keyIndexes } from '../table/command-keys.js';
 import type { CommandRow } from '../table/command-row.js';
 import type { StorageCommand } from '../table/command.js';
 import { defineGatewayCommand, defineStorageCommand } from '../table/define-command.js';
+import { EVERY_DATABASE } from '../table/request-uses.js';
 
 type StorageRow = Parameters<typeof defineStorageCommand>[0];
 
@@ -24,6 +25,7 @@ export function defineStreamCommand(
     ...shared,
     ...(row.blocking && { order: BLOCKING_FEED_READ }),
     uses: feedUses,
+    databases: EVERY_DATABASE,
     run,
   });
   return defineStorageCommand({

@@ -4,7 +4,7 @@
  */
 import type { Request } from '../arguments/request.js';
 import type { CommandOrder } from './command-order.js';
-import type { RequestUses } from './request-uses.js';
+import type { RequestDatabases, RequestUses } from './request-uses.js';
 
 /** Redis command flags, as COMMAND INFO prints them. */
 export type CommandFlag =
@@ -217,6 +217,11 @@ export interface CommandRow {
    * also needs the selected store, unless it {@link ignoresEntries}.
    */
   readonly uses?: RequestUses;
+  /**
+   * The databases that ACL rules must allow. By default, an administrative command that uses a store needs all of them,
+   * and any other command on keys needs the selected one.
+   */
+  readonly databases?: RequestDatabases;
   /**
    * The reply lists key names, as an array or as SCAN's page. Keys that the user may not read are removed from it. The
    * listings of series are not yet in the client's form; see series/query-parts.ts.

@@ -32,6 +32,7 @@ const FIELDS: object = {
   keyAccess: undefined,
   keyAccessOf: undefined,
   uses: undefined,
+  databases: undefined,
   merge: undefined,
   notifications: undefined,
   overwritesValue: undefined,

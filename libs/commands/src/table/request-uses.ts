@@ -3,7 +3,9 @@
  * checked against them.
  */
 import type { KeyMode } from '#libs/control/cluster';
-import { argumentText, type Request } from '../arguments/request.js';
+import { ALL_DATABASES, MAX_DATABASES } from '#libs/foundation/kernel';
+import { databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
+import { argumentIs, argumentText, type Request } from '../arguments/request.js';
 
 export type Use =
   /** A store as a whole, such as its definition or statistics. */
@@ -44,3 +46,28 @@ export const ALL_STORES: RequestUses = () => [{ kind: 'all-stores' }];
 export const ONE_CHANNEL: RequestUses = () => [{ kind: 'channels', end: 2 }];
 export const ALL_CHANNELS: RequestUses = (request) => [{ kind: 'channels', end: request.count }];
 export const CHANNEL_PATTERNS: RequestUses = (request) => [{ kind: 'channel-patterns', end: request.count }];
+
+/** The databases that a request uses: numbers, {@link SELECTED_DATABASE} or {@link ALL_DATABASES}. It may lack arguments. */
+export type RequestDatabases = (request: Request) => readonly number[];
+
+export const SELECTED_DATABASE = -1;
+export const EVERY_DATABASE: RequestDatabases = () => [ALL_DATABASES];
+
+/** The databases that these arguments name. An invalid one is left out, because the command fails on it. */
+export function databasesAt(request: Request, ...indexes: number[]): number[] {
+  return indexes
+    .filter((index) => index < request.count)
+    .map((index) => databaseArgument(request, index, MAX_DATABASES))
+    .filter((database) => !isDatabaseError(database));
+}
+
+/** The selected database, and each one that follows `option` among the arguments from `first` on. */
+export function selectedAndOption(option: string, first: number): RequestDatabases {
+  return (request) => {
+    const found = new Set([SELECTED_DATABASE]);
+    for (let index = first; index < request.count; index++)
+      if (argumentIs(request, index, option))
+        for (const database of databasesAt(request, index + 1)) found.add(database);
+    return [...found];
+  };
+}

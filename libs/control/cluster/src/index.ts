@@ -187,7 +187,9 @@ export {
 } from './users/user-rules.js';
 export {
   channelRules,
+  databaseRules,
   EMPTY_SELECTOR,
+  isDatabaseList,
   type KeyMode,
   keyRules,
   type Selector,

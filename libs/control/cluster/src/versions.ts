@@ -37,6 +37,8 @@ const FEATURES = {
   keyScopes: 10,
   /** The step `EXPIRED` of HC.FORGETTABLE, and markers in a store without a history. */
   erasureWithoutHistory: 10,
+  /** The ACL rules `db=`, `alldbs` and `resetdbs`, in users, in their edits and in script calls. */
+  databaseRules: 10,
   /** The frames LEASE and REVOCATIONS, and reads that ask for a lease. */
   hotReads: 10,
   /** The file `redis-file-names` in a standalone server's data folder. */

@@ -11,6 +11,7 @@ import {
   databaseArgument,
   type Denial,
   denialError,
+  NO_DATABASE_ACCESS,
   type GatewayCommand,
   hasKeys,
   isDatabaseError,
@@ -111,7 +112,7 @@ const ONE_STORE = 'ERR A script cannot select another store';
 const NO_RUNTIME = 'ERR This node has no Lua runtime';
 const TOO_LARGE = `ERR The command called from script has too many or too large arguments: at most ${DEFAULT_SCANNER_LIMITS.maxArguments}, of ${DEFAULT_SCANNER_LIMITS.maxBulkBytes} bytes each`;
 
-const DENIALS: Readonly<Record<Denial['reason'], string | undefined>> = {
+const DENIALS: Readonly<Record<Exclude<Denial['reason'], 'database'>, string | undefined>> = {
   command: "can't run this command or subcommand",
   key: "can't access at least one of the keys mentioned in the command arguments",
   channel: "can't publish to the channel mentioned in the command",
@@ -263,8 +264,8 @@ export class ScriptRunner implements ScriptHost {
       this.environment.afterCommit(encodeAuditReport(this.database, audited));
     if (command.listsKeys === undefined || reply === undefined) return reply;
     const { permissions, store = '' } = rights ?? {};
-    if (isListingFinal(command.listsKeys, permissions, store)) return reply;
-    return wholeReply(withoutHiddenKeys(replyBytes(reply), command.listsKeys, permissions, store));
+    if (isListingFinal(command.listsKeys, permissions, store, this.database)) return reply;
+    return wholeReply(withoutHiddenKeys(replyBytes(reply), command.listsKeys, permissions, store, this.database));
   }
 
   /** Returns false if the command exceeds the limits on a client's request. */
@@ -283,7 +284,7 @@ export class ScriptRunner implements ScriptHost {
     if (!arityMatches(command, request.count)) return this.error(arityError(command, request.count));
     const traits = this.traits[command.id];
     if ((traits & TRAITS.noScript) !== 0) return this.error(NOT_ALLOWED);
-    const denial = rights?.permissions?.denial(command, request, rights.store);
+    const denial = rights?.permissions?.denial(command, request, rights.store, this.database);
     if (denial !== undefined) return this.deny(denial);
     return (traits & TRAITS.writes) !== 0 && !this.mayWrite ? this.error(NO_WRITES) : undefined;
   }
@@ -294,7 +295,9 @@ export class ScriptRunner implements ScriptHost {
     const command = this.parts.commands.lookupOffered(request);
     if (command === undefined) return 'unknown-command';
     if (!arityMatches(command, request.count)) return 'wrong-arity';
-    return rights?.permissions?.denial(command, request, rights.store) === undefined ? 'allowed' : 'denied';
+    return rights?.permissions?.denial(command, request, rights.store, this.database) === undefined
+      ? 'allowed'
+      : 'denied';
   }
 
   log(level: ScriptLogLevel, message: Uint8Array): void {
@@ -412,6 +415,7 @@ export class ScriptRunner implements ScriptHost {
 
   private deny(denial: Denial): Uint8Array {
     if (++this.denials <= MAX_REPORTED_DENIALS) this.environment.afterCommit(encodeDenial(denial));
+    if (denial.reason === 'database') return this.error(`ERR ACL failure in script: ${NO_DATABASE_ACCESS}`);
     const text = DENIALS[denial.reason];
     return this.error(text === undefined ? denialError(denial) : `ERR The user executing the script ${text}`);
   }

@@ -95,9 +95,9 @@ export interface RestCaller {
   isAdmitted(): boolean;
   isRestricted(): boolean;
   /** Whether the user may run the command with these keys in the store. A refusal is not logged. */
-  allows(words: readonly Uint8Array[], store: string): boolean;
+  allows(words: readonly Uint8Array[], store: string, database?: number): boolean;
   /** Returns the NOPERM error line if the user may not run the command in the store. */
-  refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
+  refusalOf(words: readonly Uint8Array[], store: string, database?: number): string | undefined;
   /** Whether the user may run the command with some keys and stores. A refusal is not logged. */
   mayRun(words: readonly Uint8Array[]): boolean;
   /** The store to which the user is confined, if any. */

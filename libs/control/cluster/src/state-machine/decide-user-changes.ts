@@ -6,13 +6,16 @@ import type { ClusterTable } from '../table/cluster-table.js';
 import { refusedAs as refused } from './decide-parts.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { editedUser } from '../users/user-edits.js';
-import { type ClusterUser, isSameUser, userBytes, userFault } from '../users/user.js';
+import { type ClusterUser, isSameUser, storedRules, userBytes, userFault } from '../users/user.js';
+import { levelError } from '../versions.js';
 
 type UserChange = Extract<ClusterChange, { readonly type: 'ChangeUser' | 'RemoveUser' }>;
 
+const DATABASE_RULE = /(?:^\(?|\s\(?)(?:db=|alldbs|resetdbs)/i;
+
 /** Returns undefined if there is nothing to do. */
 export function decideUserChange(
-  { users = [] }: ClusterTable,
+  { users = [], featureLevel }: ClusterTable,
   requestId: string,
   change: UserChange,
 ): ClusterEvent | Refusal | undefined {
@@ -21,6 +24,9 @@ export function decideUserChange(
     return users.some((user) => user.name === name) ? { type: 'UserRemoved', name, requestId } : undefined;
   }
   const { initial, edits, newBasis } = change;
+  const tooEarly = levelError('a rule for databases', 'databaseRules', featureLevel);
+  if (tooEarly !== undefined && [storedRules(initial), ...edits].some((text) => DATABASE_RULE.test(text)))
+    return refused('invalid', tooEarly.slice('ERR '.length));
   const before = users.find(({ name }) => name === initial.name);
   const equalsStored = (other: ClusterUser): boolean =>
     before !== undefined && isSameUser(before, other) && before.basis === other.basis;

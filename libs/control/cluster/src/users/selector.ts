@@ -1,7 +1,7 @@
 /**
- * A selector is one set of ACL rules: commands, keys, channels and stores. Rules are text with one character per byte.
- * Command rules stay in the order in which they were given, so that coordinators need no command table and a category
- * also covers the commands of later releases.
+ * A selector is one set of ACL rules: commands, keys, channels, stores and databases. Rules are text with one character
+ * per byte. Command rules stay in the order in which they were given, so that coordinators need no command table and a
+ * category also covers the commands of later releases.
  */
 
 /** The access that a key pattern allows: reading, writing or both. */
@@ -18,12 +18,17 @@ export interface Selector {
   readonly keys: readonly KeyPattern[] | 'all';
   readonly channels: readonly string[] | 'all';
   readonly stores: readonly string[] | 'all';
+  /** In ascending order. They apply in every store. Omitted if all are allowed. */
+  readonly databases?: readonly number[];
 }
 
 /** Allows no command, key or channel. Without a store rule, it does not limit stores. */
 export const EMPTY_SELECTOR: Selector = { commands: ['-@all'], keys: [], channels: [], stores: 'all' };
 
 const STORE_PREFIX = 'store=';
+const DATABASE_LIST = /^db=[+-]?\d+(?:,[+-]?\d+)*$/i;
+/** As in Valkey, a rule may name a database that does not exist. */
+const MAX_DATABASE_ID = 2 ** 31 - 1;
 const KEY_RULE = /^(?:%([RWrw]+))?~([^]*)$/;
 const COMMAND_RULE = /^[+-][\x21-\x7e]+$/;
 /** White space as C's `isspace` defines it, and the zero byte. */
@@ -44,6 +49,7 @@ const REPLACEMENTS: ReadonlyMap<string, Partial<Selector>> = new Map<string, Par
   ['allstores', { stores: 'all' }],
   [`${STORE_PREFIX}*`, { stores: ['*'] }],
   ['resetstores', { stores: [] }],
+  ['resetdbs', { databases: [] }],
 ]);
 
 /**
@@ -55,6 +61,14 @@ export function withSelectorRule(selector: Selector, rule: string): Selector | u
   const lowerCase = rule.toLowerCase();
   const replacement = REPLACEMENTS.get(lowerCase);
   if (replacement !== undefined) return { ...selector, ...replacement };
+  if (lowerCase === 'alldbs') {
+    const { databases: _, ...inAllDatabases } = selector;
+    return inAllDatabases;
+  }
+  if (isDatabaseList(rule)) {
+    const databases = [...new Set(rule.slice('db='.length).split(',').map(Number))].toSorted((a, b) => a - b);
+    return databases.every((id) => id >= 0 && id <= MAX_DATABASE_ID) ? { ...selector, databases } : undefined;
+  }
   if (COMMAND_RULE.test(rule)) return { ...selector, commands: withCommandRule(selector.commands, lowerCase) };
   if (rule.startsWith('&')) {
     const { channels } = selector;
@@ -70,6 +84,11 @@ export function withSelectorRule(selector: Selector, rule: string): Selector | u
   const [, letters = 'RW', pattern] = match;
   const { keys } = selector;
   return keys === 'all' ? selector : { ...selector, keys: withKeyPattern(keys, pattern, letters) };
+}
+
+/** Whether the rule has the syntax of `db=1,2`. Its numbers may be out of range. */
+export function isDatabaseList(rule: string): boolean {
+  return DATABASE_LIST.test(rule);
 }
 
 function withItem(items: readonly string[], item: string): readonly string[] {
@@ -104,6 +123,11 @@ export function storeRules({ stores }: Selector): readonly string[] {
   return stores === 'all' ? [] : stores.map((pattern) => STORE_PREFIX + pattern);
 }
 
+export function databaseRules({ databases }: Selector): readonly string[] {
+  if (databases === undefined) return [];
+  return [databases.length === 0 ? 'resetdbs' : `db=${databases.join()}`];
+}
+
 /** Returns the rules that build the selector from an empty one, in the order of ACL LIST. */
 export function selectorRules(selector: Selector): readonly string[] {
   return [
@@ -112,15 +136,15 @@ export function selectorRules(selector: Selector): readonly string[] {
     ...channelRules(selector),
     ...(selector.stores === 'all' ? [] : ['resetstores']),
     ...storeRules(selector),
+    ...databaseRules(selector),
     ...selector.commands,
   ];
 }
 
 export function allowsEverything(selector: Selector): boolean {
-  const { commands, keys, channels } = selector;
-  return (
-    keys === 'all' && channels === 'all' && allowsAllStores(selector) && commands.every((rule) => rule.startsWith('+'))
-  );
+  const { commands, keys, channels, databases } = selector;
+  const hasAllData = keys === 'all' && databases === undefined && allowsAllStores(selector);
+  return hasAllData && channels === 'all' && commands.every((rule) => rule.startsWith('+'));
 }
 
 export function allowsAllStores({ stores }: Selector): boolean {

@@ -6,8 +6,8 @@ const LOGIN_WORDS: ReadonlySet<string> = new Set(['on', 'off', 'nopass', 'resetp
 
 /**
  * An edit in ACL SETUSER syntax: a login edit or a rule. Passwords appear only as hashes: `#` adds one and `!` removes
- * one. `reset` resets only the login; gateways send the rules that complete it. `new` changes nothing, but
- * fails the change if the user exists.
+ * one. `reset` resets only the login and the databases; gateways send the rules that complete it. `new` changes nothing,
+ * but fails the change if the user exists.
  */
 export type UserEdit = string;
 
@@ -39,7 +39,7 @@ export function editedUser(user: ClusterUser, edit: UserEdit): ClusterUser {
   if (edit === 'new') return user;
   if (edit === 'on' || edit === 'off') return { ...user, isEnabled: edit === 'on' };
   if (edit === 'nopass' || edit === 'resetpass') return { ...user, isOpen: edit === 'nopass', passwordHashes: [] };
-  if (edit === 'reset') return { ...user, ...newUser(user.name) };
+  if (edit === 'reset') return { ...(user.rules ? editedUser(user, 'alldbs') : user), ...newUser(user.name) };
   const hash = edit.slice(1);
   const others = user.passwordHashes.filter((each) => each !== hash);
   if (edit.startsWith('!')) return { ...user, passwordHashes: others };

@@ -20,7 +20,7 @@ export type OverriddenPart = 'state' | 'password' | 'rules';
 const RESTORING_EDITS: Readonly<Record<OverriddenPart, string>> = {
   state: 'off',
   password: 'resetpass >PASSWORD',
-  rules: `${CLEARING_RULES.join(' ')} RULES`,
+  rules: `${CLEARING_RULES.join(' ')} alldbs RULES`,
 };
 
 /** Returns the configured restrictions that have no effect. A user that was turned off has none, because it admits nobody. */

@@ -19,7 +19,7 @@ export const ALL_RIGHTS: UserRules = {
   selectors: [],
 };
 
-/** The rules that turn any rules into {@link NO_RIGHTS}, apart from the payload flag. */
+/** The rules that turn any rules into {@link NO_RIGHTS}, apart from the payload flag and the databases. */
 export const CLEARING_RULES = ['resetkeys', 'resetchannels', 'allstores', '-@all', 'clearselectors'] as const;
 
 /** Applies one rule, which may be a whole selector in parentheses. Returns undefined if the text is not a rule. */

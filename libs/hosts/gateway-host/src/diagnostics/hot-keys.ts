@@ -204,5 +204,8 @@ export class HotKeys {
 function isVisible(row: Row, visible: VisibleKeys): boolean {
   const store = textAt(row, 0);
   const key = latin1Bytes(textAt(row, 3));
-  return key.length < MAX_KEY_BYTES ? visible.showsKey(store, key, 0, key.length) : visible.showsAllKeys(store);
+  const database = numberAt(row, 1);
+  return key.length < MAX_KEY_BYTES
+    ? visible.showsKey(store, key, 0, key.length, database)
+    : visible.showsAllKeys(store, database);
 }

@@ -118,12 +118,14 @@ class RestoreJob {
   private *examineOtherDatabases(): Task {
     const { caller } = this.procedure;
     const withHistory = new Set(this.facts.flatMap((facts) => facts?.databases ?? []));
+    const maySelect = (database: number): boolean =>
+      caller.refusal([{ kind: 'command', name: 'select' }], true, database) === undefined;
     for (const examined = new Set([caller.database]); ;) {
       // A history outlasts a database that CONFIG SET has removed.
       const wanted = [...this.groups.wantedDatabases(withHistory)].filter(
-        (each) => !examined.has(each) && each < databasesOf(this.parts.routing()?.table),
+        (each) => !examined.has(each) && each < databasesOf(this.parts.routing()?.table) && maySelect(each),
       );
-      if (wanted.length === 0 || caller.refusal([{ kind: 'command', name: 'select' }], true) !== undefined) return;
+      if (wanted.length === 0) return;
       const database = Math.max(...wanted);
       examined.add(database);
       yield* this.through('dryrun', database);

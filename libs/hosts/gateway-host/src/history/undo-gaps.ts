@@ -53,7 +53,7 @@ export class GapFinder {
     yield* inParallel(facts.length, PARALLEL, (partition) => this.examineFlushes(partition));
     if (!request.isDryRun) yield* inParallel(facts.length, PARALLEL, (partition) => this.findEvicted(partition));
     // The prefixes of a dropped index are not known, so it may have covered any key.
-    const indexes = this.mayRun('ft._list') && this.mayRead('*') ? [...this.indexes] : [];
+    const indexes = this.mayRun('ft._list', 0) && this.mayRead('*') ? [...this.indexes] : [];
     return {
       databases: [...this.databases].toSorted((a, b) => a - b),
       indexes: indexes.filter((name) => findIndex(steps.procedure.store, name) === undefined).map(latin1Bytes),
@@ -76,7 +76,7 @@ export class GapFinder {
       const shared = [...(yield* this.flushes({ partition, database }))].filter(([id]) => selected.has(id));
       if (shared.length === 0) return;
       if (database === 0) this.noteIndexes(shared.map(([, atMs]) => atMs));
-      if (this.mayRun('select')) yield* this.probe({ partition, database });
+      if (this.mayRun('select', database)) yield* this.probe({ partition, database });
     }
   }
 
@@ -154,8 +154,8 @@ export class GapFinder {
     return { ...place, mode, atMs: times.atMs, pattern: request.pattern, options: optionsFor(place.partition) };
   }
 
-  private mayRun(name: string): boolean {
-    return this.parts.steps.procedure.caller.refusal([{ kind: 'command', name }], true) === undefined;
+  private mayRun(name: string, database: number): boolean {
+    return this.parts.steps.procedure.caller.refusal([{ kind: 'command', name }], true, database) === undefined;
   }
 
   private mayRead(pattern: string): boolean {

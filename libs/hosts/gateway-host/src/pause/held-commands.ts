@@ -21,7 +21,7 @@ export class HeldCommands {
   includes(scope: HeldScope, session: GatewaySession, command: Command, request: Request): boolean {
     if (!arityMatches(command, request.count)) return false;
     if (!session.authenticated && !command.flags.includes('no_auth')) return false;
-    if (session.permissions?.denial(command, request, session.store) !== undefined) return false;
+    if (!session.permits(command, request)) return false;
     if (scope === 'all') return !NEVER_HELD.has(command.name);
     if (scope === 'transactions' && mayTransact(command)) return true;
     return command === exec ? session.transaction?.some(this.mayWrite) === true : this.mayWrite(command, request);

@@ -1,5 +1,5 @@
 /**
- * Keyspace notifications name keys, so a subscriber receives only those for keys and stores that its user may read. A
+ * Keyspace notifications name keys, so a subscriber receives only those for keys, stores and databases that its user may read. A
  * user that is confined to a named store also receives them under the database number alone, as from a server of its own.
  */
 import type { Permissions } from '#libs/commands';
@@ -16,6 +16,7 @@ const UNDERSCORE = 0x5f;
 export interface KeyNotification {
   /** Undefined if the channel cannot be parsed. */
   readonly store: string | undefined;
+  readonly database: number;
   readonly key: Uint8Array;
   /** The channel up to the key or the event. */
   readonly start: string;
@@ -36,6 +37,7 @@ export function notificationOf(publication: Publication): KeyNotification | unde
       : buffer.subarray(channelOffset + start.length, channelOffset + channelLength);
   return {
     store: ofDefault ? DEFAULT_STORE_NAME : name,
+    database: Number(ofDefault ?? database),
     key,
     start,
     numberedStart: name && `__key${kind}@${database}__:`,
@@ -53,12 +55,18 @@ export function renamed(publication: Publication, notification: KeyNotification,
 
 export function isNotificationFor(port: ClusterPort, publication: Publication): boolean {
   const notification = notificationOf(publication);
-  return notification === undefined || mayReceive({ showsKey: (...key) => port.advertisesKey(...key) }, notification);
+  return (
+    notification === undefined ||
+    mayReceive(
+      { showsKey: (store, buffer, offset, length) => port.advertisesKey(store, buffer, offset, length) },
+      notification,
+    )
+  );
 }
 
 export function mayReceive(
   rights: Pick<Permissions, 'showsKey'> | undefined,
-  { store, key }: KeyNotification,
+  { store, database, key }: KeyNotification,
 ): boolean {
-  return rights === undefined || (store !== undefined && rights.showsKey(store, key, 0, key.length));
+  return rights === undefined || (store !== undefined && rights.showsKey(store, key, 0, key.length, database));
 }

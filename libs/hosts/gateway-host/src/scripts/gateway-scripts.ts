@@ -3,7 +3,14 @@
  * libraries are in the cluster table. See docs/internals/scripts.md.
  */
 import { changeErrorText, type RegistryChange, type ScriptRegistry } from '#libs/commands';
-import { CLUSTER_LIMITS, type ClusterTable, isUsed, librariesBytes, type TableLibrary } from '#libs/control/cluster';
+import {
+  CLUSTER_LIMITS,
+  type ClusterTable,
+  isUsed,
+  levelError,
+  librariesBytes,
+  type TableLibrary,
+} from '#libs/control/cluster';
 import { errorText, latin1Bytes, latin1Text, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
 import type { ScriptKind } from '#libs/foundation/ports';
 import { flagBits } from '#libs/hosts/script-host';
@@ -61,6 +68,11 @@ export class GatewayScripts implements ScriptRegistry {
   /** Whether a script that is not in the cache may be at another gateway. */
   get hasPeers(): boolean {
     return this.parts.queries.hasOthers;
+  }
+
+  /** The error for a user with database rules, while a storage node might run its script without them. */
+  get databaseRulesError(): string | undefined {
+    return levelError('a script of a user with rules for databases', 'databaseRules', this.table?.featureLevel ?? 0);
   }
 
   /** Whether all gateways record who has sent a script. */

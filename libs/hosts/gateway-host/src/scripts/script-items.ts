@@ -47,6 +47,8 @@ export class ScriptItems {
     context: ItemContext,
   ): ScriptLookup | ScriptFetch {
     assert(isScriptCall(command), 'only a script call becomes a script item');
+    const tooEarly = session.permissions?.limitsDatabases === true ? this.scripts.databaseRulesError : undefined;
+    if (tooEarly !== undefined) return tooEarly;
     const keyCount = keyCountOf(command, request);
     const code = command.callsBy === 'function' ? this.scripts.findFunction(argumentText(request, 1)) : undefined;
     if (command.callsBy === 'function' && code === undefined) return NO_FUNCTION;

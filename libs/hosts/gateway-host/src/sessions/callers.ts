@@ -12,9 +12,9 @@ export interface Caller {
   isAdmitted(): boolean;
   isRestricted(): boolean;
   /** Whether the user may run the command with these keys in the store. A refusal is not logged. */
-  allows(words: readonly Uint8Array[], store: string): boolean;
+  allows(words: readonly Uint8Array[], store: string, database?: number): boolean;
   /** Returns the NOPERM error line if the user may not run the command in the store, and logs the refusal. */
-  refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
+  refusalOf(words: readonly Uint8Array[], store: string, database?: number): string | undefined;
   /** Whether the user may run the command with some keys and stores. A refusal is not logged. */
   mayRun(words: readonly Uint8Array[]): boolean;
   /** The store to which the user is confined, if any. */
@@ -75,23 +75,26 @@ export class Callers {
       allowsStore: (store) => users.permissionsOf(name)?.allowsStore(store) !== false,
       allowsEntries: (store) => users.permissionsOf(name)?.allowsEntries(store) !== false,
       visibleKeys: () => users.permissionsOf(name),
-      allows: (words, store) => {
+      allows: (words, store, database = 0) => {
         const request = requestOfWords(words);
         const command = this.commands.lookup(request);
-        return command !== undefined && users.permissionsOf(name)?.denial(command, request, store, false) === undefined;
+        return (
+          command !== undefined &&
+          users.permissionsOf(name)?.denial(command, request, store, database, false) === undefined
+        );
       },
       mayRun: (words) => {
         const request = requestOfWords(words);
         const command = this.commands.lookup(request);
         return command !== undefined && users.permissionsOf(name)?.allowsCommand(command, request) !== false;
       },
-      refusalOf: (words, store) => {
+      refusalOf: (words, store, database = 0) => {
         const permissions = users.permissionsOf(name);
         if (permissions === undefined) return undefined;
         const request = requestOfWords(words);
         const command = this.commands.lookup(request);
         assert(command !== undefined, 'a caller asks only about commands that exist');
-        const denial = permissions.denial(command, request, store, false);
+        const denial = permissions.denial(command, request, store, database, false);
         if (denial === undefined) return undefined;
         users.log.add(
           { ...denial, username: name, clientInfo: `${client} cmd=${command.name} user=${name}` },

@@ -106,6 +106,11 @@ export class ClientState {
     return this.permissions?.ownStore;
   }
 
+  /** The database in which the next command runs. After MULTI, it follows a queued SELECT. */
+  get nextDatabase(): number {
+    return this.transaction?.selected ?? this.database;
+  }
+
   get isResp3(): boolean {
     return this.protocol === 3;
   }
@@ -162,7 +167,7 @@ export class ClientState {
 
   /** The check that each command of a batch needs. A refused one leaves the batch, to be logged and answered. */
   permits(command: Command, request: Request): boolean {
-    return this.permissions?.denial(command, request, this.store) === undefined;
+    return this.permissions?.denial(command, request, this.store, this.nextDatabase) === undefined;
   }
 
   countCommand(name: string): void {

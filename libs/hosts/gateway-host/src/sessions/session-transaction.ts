@@ -44,6 +44,8 @@ export class SessionTransaction implements ClientTransaction {
   isAborted = false;
   /** True once CLIENT TRACKING or CLIENT CACHING has been queued. */
   changesTracking = false;
+  /** The database of the last valid SELECT in the queue. */
+  selected: number | undefined = undefined;
   readonly searches = new QueuedSearches();
   /** The offset and the length of each command in the request. */
   private ranges: number[] = [];
@@ -58,6 +60,7 @@ export class SessionTransaction implements ClientTransaction {
     this.commandBytes = this.messageBytes = 0;
     this.levelFlags = levelFlags;
     this.isAborted = this.changesTracking = false;
+    this.selected = undefined;
     this.searches.clear();
     this.footprint = routing && new Footprint(routing, storeId);
     this.permissions = permissions;

@@ -45,8 +45,9 @@ export class Broadcasts {
     }
     for (const [prefix, matches] of byPrefix) {
       for (const client of this.clients.get(prefix) ?? []) {
-        const keys = new Set(matches.filter((change) => this.concerns(client, change)).map(({ key }) => key));
-        if (keys.size > 0) client.invalidate([...keys].toSorted());
+        const own = matches.filter((change) => this.concerns(client, change));
+        if (own.some((change) => this.hidesName(client, change))) client.invalidateAll();
+        else if (own.length > 0) client.invalidate([...new Set(own.map(({ key }) => key))].toSorted());
       }
     }
   }
@@ -56,7 +57,13 @@ export class Broadcasts {
     const { permissions } = client.session;
     if (permissions === undefined) return true;
     const store = this.storeNameOf(storeId);
-    return store !== undefined && permissions.showsKey(store, latin1Bytes(key), 0, key.length);
+    return store !== undefined && permissions.showsKeyAnywhere(store, latin1Bytes(key));
+  }
+
+  /** An invalidation has no database, so the key may belong to one that the user may not read. */
+  private hidesName({ session: { permissions } }: TrackingClient, { storeId, key }: Invalidation): boolean {
+    if (permissions?.limitsDatabases !== true) return false;
+    return !permissions.showsKey(this.storeNameOf(storeId) ?? '', latin1Bytes(key), 0, key.length);
   }
 
   private updateIndex(): boolean {

@@ -378,7 +378,8 @@ describe('Redis directives', () => {
   it.each([
     ['user app on >two words', 'only on, off, nopass'],
     ['user app on #abc', 'only on, off, nopass'],
-    ['user app on >a db=1', 'only on, off, nopass'],
+    ['user app on >a dbs=1', 'only on, off, nopass'],
+    ['user app on >a db=-1', 'database ID is out of range'],
     ['aclfile absent.acl', 'absent.acl cannot be read'],
     ['rename-command FLUSHALL other', 'cannot be ignored safely'],
     ['rename-command FLUSHAL ""', 'no such command'],

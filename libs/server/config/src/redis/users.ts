@@ -15,9 +15,9 @@ const PASSWORD = 'security.password';
 const OPEN_LOGIN = 'on nopass';
 /** Other words are not passed on, because they may be part of a password with a space, and errors quote rules. */
 const RULE =
-  /^(?:[~%&+(-]|store=|(?:all|reset)(?:keys|channels|stores)\)?$|(?:all|no)commands\)?$|(?:clearselectors|(?:private|shared)channels)$)/i;
+  /^(?:[~%&+(-]|store=|db=|(?:all|reset)(?:keys|channels|stores|dbs)\)?$|(?:all|no)commands\)?$|(?:clearselectors|(?:private|shared)channels)$)/i;
 /** These have no effect here. Redis and Valkey add them when they rewrite their files. */
-const NO_EFFECT = /^(\(?)(?:(?:skip-)?sanitize-payload|alldbs)(\)?)$/i;
+const NO_EFFECT = /^(\(?)(?:skip-)?sanitize-payload(\)?)$/i;
 const ALL_RIGHTS = [/^(?:~\*|allkeys)$/i, /^(?:&\*|allchannels)$/i, /^(?:\+@all|allcommands)$/i];
 
 export function applyUsers(merge: Merge): void {
@@ -72,10 +72,11 @@ function userOf({ words: [name, ...all] }: Directive): User | string {
   const rules = words.filter(isRule);
   const login = loginOf(words.filter((word) => !isRule(word)));
   if (login === undefined) {
-    return 'only on, off, nopass, passwords, their hashes and rules for commands, keys and channels are supported';
+    return 'only on, off, nopass, passwords, their hashes and rules for commands, keys, channels and databases are supported';
   }
+  const rights = rules.filter((rule) => rule.toLowerCase() !== 'alldbs');
   const hasAllRights =
-    rules.length === ALL_RIGHTS.length && ALL_RIGHTS.every((right) => rules.some((rule) => right.test(rule)));
+    rights.length === ALL_RIGHTS.length && ALL_RIGHTS.every((right) => rights.some((rule) => right.test(rule)));
   // Without rules a Redis user has no rights, but a configured user has all of them.
   return { name, ...login, ...(!hasAllRights && { rules: rules.join(' ') || '-@all' }) };
 }

@@ -24,7 +24,10 @@ describe('the rules of a configured user', () => {
   it.each([
     ['+gett', "Error in rule '+gett': Unknown command or category name in ACL"],
     ['(+get', "Unmatched parenthesis in acl selector starting at '(+get'."],
-    ['>secret', 'on, off, reset and passwords are not rules here: name only commands, keys, channels and stores'],
+    [
+      '>secret',
+      'on, off, reset and passwords are not rules here: name only commands, keys, channels, stores and databases',
+    ],
   ])('refuse %s', (rules, error) => {
     expect(of(rules).errors).toEqual([`security.users[0].rules: ${error}`]);
   });

@@ -17,7 +17,7 @@ export function forbidden(request: RestRequest, words: Words, store: string): Pr
   const caller = callerOf(request);
   if (!caller.isAdmitted()) return failure('NO_PERMISSION', 'the credentials of this request are no longer accepted');
   if (!caller.isRestricted()) return undefined;
-  const line = caller.refusalOf(bytesOfWords(words), store);
+  const line = caller.refusalOf(bytesOfWords(words), store, databaseOf(request));
   return line === undefined ? undefined : failure('NO_PERMISSION', line.slice(line.indexOf(' ') + 1));
 }
 
@@ -29,7 +29,12 @@ export function mayRun(request: RestRequest, words: Words): boolean {
 /** Whether {@link authorize} would accept the command. Nothing is written to the ACL log. */
 export function isAllowed(request: RestRequest, words: Words, store: string): boolean {
   const caller = callerOf(request);
-  return caller.isAdmitted() && caller.allows(bytesOfWords(words), store);
+  return caller.isAdmitted() && caller.allows(bytesOfWords(words), store, databaseOf(request));
+}
+
+/** Every route that uses another database than 0 takes it from here. No database rule allows a malformed one. */
+function databaseOf({ query }: RestRequest): number {
+  return Number(query['database'] ?? 0);
 }
 
 function bytesOfWords(words: Words): readonly Uint8Array[] {

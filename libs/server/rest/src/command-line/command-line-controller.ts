@@ -123,10 +123,10 @@ export class CommandLineController {
     // A token has all rights on the other routes, but here it has those of `default`.
     if (caller === ALL_RIGHTS) request.caller = this.options.gateway.callers.anonymous('name=rest');
     const first = callerOf(request).ownStore() ?? DEFAULT_STORE_NAME;
-    const selected = store === first ? String(database) : store;
+    const selected = store === first ? [String(database)] : [store, String(database)];
     // A connection starts in database 0, without a SELECT. Checking HELLO only verifies that the login is still valid.
     const isInitial = store === first && database === 0;
-    authorize(request, isInitial ? ['HELLO'] : ['SELECT', selected], first);
+    authorize(request, isInitial ? ['HELLO'] : ['SELECT', ...selected], first);
     return caller.user ?? 'default';
   }
 }

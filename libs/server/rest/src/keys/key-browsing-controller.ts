@@ -56,7 +56,7 @@ export class KeyBrowsingController {
     const nextCursor = latin1Text(next, 0, next.length);
     return {
       keys: keys
-        .filter((key) => visible === undefined || visible.showsKey(store, key, 0, key.length))
+        .filter((key) => visible === undefined || visible.showsKey(store, key, 0, key.length, target.database))
         .map((key) => textOfBytes(key))
         .map(({ value, encoding }) => ({ key: value, key_encoding: encoding })),
       next_cursor: nextCursor === '0' ? null : nextCursor,

@@ -123,7 +123,9 @@ export async function restoreUsers(
       reporter.warn(`The user ${name} exists with other passwords or rules and was kept; --replace-users replaces it.`);
       continue;
     }
-    const words = [name, ...CLEARING_RULES, ...rules].map((word) => Buffer.from(word, 'latin1'));
+    // Only a server that has listed a rule for databases is known to accept one.
+    const allDatabases = / (?:db=|resetdbs)/.test(existing.get(name) ?? '') ? ['alldbs'] : [];
+    const words = [name, ...CLEARING_RULES, ...allDatabases, ...rules].map((word) => Buffer.from(word, 'latin1'));
     if (existing.get(name) !== line) await target.call(['ACL', 'SETUSER', ...words], undefined, `ACL SETUSER ${name}`);
     restored.push(line);
   }

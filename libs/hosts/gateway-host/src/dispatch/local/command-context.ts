@@ -113,8 +113,21 @@ export class CommandContext implements GatewayContext<ServiceName> {
   }
 
   /** Checks a request against the ACL rules of the session's user. Logs a refusal and returns its error line. */
-  refusalOf(session: GatewaySession, command: CommandRow, request: Request, wallMs: number): string | undefined {
-    const denial = this.denialOf(session, command, request, wallMs, session.transaction ? 'multi' : 'toplevel');
+  refusalOf(
+    session: GatewaySession,
+    command: CommandRow,
+    request: Request,
+    wallMs: number,
+    database = session.nextDatabase,
+  ): string | undefined {
+    const denial = this.denialOf(
+      session,
+      command,
+      request,
+      wallMs,
+      session.transaction ? 'multi' : 'toplevel',
+      database,
+    );
     return denial && denialError(denial);
   }
 
@@ -124,8 +137,9 @@ export class CommandContext implements GatewayContext<ServiceName> {
     request: Request,
     wallMs: number,
     context: 'toplevel' | 'multi',
+    database: number,
   ): Denial | undefined {
-    const denial = session.permissions?.denial(command, request, session.store);
+    const denial = session.permissions?.denial(command, request, session.store, database);
     if (denial === undefined) return undefined;
     const nowMs = Math.floor(wallMs);
     this.aclLog.add({ ...denial, context, username: session.user, clientInfo: clientLine(session, nowMs) }, nowMs);
@@ -184,8 +198,8 @@ export class CommandContext implements GatewayContext<ServiceName> {
     const refreshRules = (): void => {
       if (!hasNoUser(session.socket)) session.permissions = this.registry.users.permissionsOf(session.user);
     };
-    const { permissions: admittedBy } = session;
-    const refusal: ProcedureCaller['refusal'] = (uses, isQuiet) => {
+    const { permissions: admittedBy, store, database: selected } = session;
+    const refusal: ProcedureCaller['refusal'] = (uses, isQuiet, database = selected) => {
       refreshRules();
       // Checking a request of many keys before each of its steps would take quadratic time.
       if (session.permissions === undefined || (uses.length === 0 && session.permissions === admittedBy))
@@ -194,13 +208,13 @@ export class CommandContext implements GatewayContext<ServiceName> {
         ...command,
         uses: () => [...(command.uses?.(request, session.store, session.ownStore) ?? []), ...uses],
       };
-      if (!isQuiet) return this.refusalOf(session, row, request, this.parts.clock.wallMs());
-      const denial = session.permissions.denial(row, request, session.store);
+      if (!isQuiet) return this.refusalOf(session, row, request, this.parts.clock.wallMs(), database);
+      const denial = session.permissions.denial(row, request, session.store, database);
       return denial && denialError(denial);
     };
     const writableKeys: ProcedureCaller['writableKeys'] = (keys) => {
       refreshRules();
-      return session.permissions?.writableKeys(command, request, session.store, keys) ?? keys;
+      return session.permissions?.writableKeys(command, request, { store, database: selected }, keys) ?? keys;
     };
     const call = { session, command, request, scope, refusal, writableKeys };
     this.deferred = (finish) => this.procedures.start(call, run, finish);

@@ -48,12 +48,13 @@ const REPLY_TOO_LARGE =
 const TOO_MUCH_CODE = execAbortText('its script calls and their source exceed transactions.max_bytes');
 const RULES_CHANGED =
   'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +
-  'This command is no longer allowed for the following reason: no permission to ';
+  'This command is no longer allowed for the following reason: no permission';
 const DENIED_ACTIONS: Record<Denial['reason'], string> = {
-  command: 'execute the command or subcommand',
-  key: 'touch the specified keys',
-  channel: 'access one of the channels used as arguments',
-  store: 'access the store',
+  database: '',
+  command: ' to execute the command or subcommand',
+  key: ' to touch the specified keys',
+  channel: ' to access one of the channels used as arguments',
+  store: ' to access the store',
 };
 
 const EXEC_REQUEST = requestOfWords([latin1Bytes('EXEC')]);
@@ -205,7 +206,7 @@ export class QueuedTransaction implements Submission {
     const { scriptCalls } = this.parts;
     const command = queue.commands[index];
     const request = queue.scanAt(index);
-    const error = this.errorOf(command, request);
+    const error = this.errorOf(command, request, context.database);
     if (error !== undefined) sources.push(error);
     else if (command.route !== 'gateway') {
       sources.push(commandItem(queue.bytesAt(index), context));
@@ -243,10 +244,10 @@ export class QueuedTransaction implements Submission {
   }
 
   /** The user's rules may have changed since the command was queued. */
-  private errorOf(command: Command, request: RequestScanner): string | undefined {
+  private errorOf(command: Command, request: RequestScanner, database: number): string | undefined {
     if (this.permissions !== undefined) {
       const { context, clock } = this.parts;
-      const denial = context.denialOf(this.session, command, request, clock.wallMs(), 'multi');
+      const denial = context.denialOf(this.session, command, request, clock.wallMs(), 'multi', database);
       if (denial !== undefined) return RULES_CHANGED + DENIED_ACTIONS[denial.reason];
     }
     return arityMatches(command, request.count) ? queuedError(command) : wrongArityText(command);
@@ -374,11 +375,18 @@ export class QueuedTransaction implements Submission {
     if (itemReplies[at] === MINUS) {
       this.parts.completions.countError(id);
       this.parts.statistics.countErrorReply(this.session, itemReplies, at, length);
-    } else if (listsKeys !== undefined && !isListingFinal(listsKeys, permissions, store)) {
-      this.add(withoutHiddenKeys(itemReplies.subarray(at, at + length), listsKeys, permissions, store));
+    } else if (listsKeys !== undefined && !isListingFinal(listsKeys, permissions, store, this.itemDatabase)) {
+      const reply = itemReplies.subarray(at, at + length);
+      this.add(withoutHiddenKeys(reply, listsKeys, permissions, store, this.itemDatabase));
       this.copiedTo = at + length;
     }
     this.countedTo = at + length;
+  }
+
+  /** The database of the command whose reply is being added. */
+  private get itemDatabase(): number {
+    const item = this.sources?.[this.next - 1];
+    return typeof item === 'object' && item.kind === 'command' ? item.database : this.database;
   }
 
   private audit(index: number, error: string): void {

@@ -1,5 +1,6 @@
 /** Dispatches the command in the scanner: refuses it, runs it at the gateway, or sends it to the storage nodes of its keys. */
 import {
+  applyQueued,
   arityMatches,
   BY_KEYS,
   type Command,
@@ -212,6 +213,11 @@ export class CommandRunner {
     const leavesStore = command.name === 'auth' && this.parts.context.leavesStore(session, scanner);
     const refusal = leavesStore ? ONE_STORE : transactions.queue(session, command, scanner);
     if (refusal !== undefined) return this.refuse(session, refusal, command);
+    if (command.name === 'select') {
+      const queued = { database: session.nextDatabase, isResp3: false, databases: context.settings.databases() };
+      applyQueued(command, scanner, queued);
+      (session.transaction as SessionTransaction).selected = queued.database;
+    }
     tracer.logLocal(session, command)?.onReply(QUEUED);
     session.answer(QUEUED, QUEUED.length);
   }
