@@ -21,10 +21,14 @@ async function stop(): Promise<void> {
   await service?.stop();
 }
 
-async function restart(): Promise<void> {
+async function restart(...flags: string[]): Promise<void> {
   await stop();
   const listed = JSON.stringify([{ name: 'listed', password: 'pw' }]);
-  service = await startInProcess({ HC_DATA_DIR: join(folder, 'data'), HC_SECURITY_USERS: listed }, ['--aclfile', file]);
+  service = await startInProcess({ HC_DATA_DIR: join(folder, 'data'), HC_SECURITY_USERS: listed }, [
+    '--aclfile',
+    file,
+    ...flags,
+  ]);
   admin = await open();
   expect(await run('AUTH root')).toBe('OK');
 }
@@ -99,6 +103,38 @@ describe('an ACL file', () => {
     write('user reader on >three');
     await restart();
     expect([await passwordsOf('saved'), await passwordsOf('reader')]).toEqual([[], ['three']]);
+  });
+
+  it('keeps rules for databases, and the channels of acl-pubsub-default', async () => {
+    write('user one on nopass ~* +get db=2,1 (+set resetdbs) (resetchannels db=3 alldbs)\nuser two &a\nuser reader');
+    await restart('--acl-pubsub-default', 'allchannels');
+    for (const line of [
+      'LOAD',
+      'DELUSER reader',
+      'SETUSER reader (+get)',
+      'SETUSER fresh',
+      'SETUSER again resetchannels reset',
+      'SAVE',
+    ])
+      expect(String(await run(`ACL ${line}`))).toMatch(/^(?:OK|1)$/);
+    expect(
+      readFileSync(file, 'utf8')
+        .trim()
+        .split('\n')
+        .filter((line) => !line.includes('default')),
+    ).toEqual([
+      'user again off sanitize-payload &* -@all',
+      'user fresh off &* -@all',
+      'user one on nopass ~* &* db=1,2 -@all +get (&* resetdbs -@all +set) (resetchannels -@all)',
+      'user reader off &* -@all (&* -@all +get)',
+      'user two off resetchannels &a -@all',
+    ]);
+    expect(String(await run('CONFIG GET acl-pubsub-default'))).toContain('allchannels');
+    expect(String(await run('CONFIG SET acl-pubsub-default resetchannels'))).toContain('immutable');
+    expect([await run('ACL DELUSER again'), await run('ACL SAVE')]).toEqual([1, 'OK']);
+    const list = await run('ACL LIST');
+    await restart();
+    expect([await run('ACL LOAD'), await run('ACL LIST')]).toEqual(['OK', list]);
   });
 
   it('holds a hundred teams, which are more than one request can change', async () => {

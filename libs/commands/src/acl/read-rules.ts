@@ -38,21 +38,26 @@ const UNKNOWN_NAME = 'Unknown command or category name in ACL';
 const BAD_HASH = 'The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters';
 const UNKNOWN_PASSWORD = 'The password you are trying to remove from the user does not exist';
 
-/** Applies rules to a copy of a user. Returns the edits that they stand for and the user that results. */
+/**
+ * Applies rules to a copy of a user. Returns the edits that they stand for and the user that results. With
+ * `opensChannels`, a new selector and a user that is reset have all channels.
+ */
 export function readRules(
   start: ClusterUser,
   words: readonly string[],
   table: CommandDirectory,
+  opensChannels = false,
 ): { readonly edits: readonly UserEdit[]; readonly user: ClusterUser } | RuleFault {
   const rules = joinSelectors(words);
   if ('fault' in rules) return rules;
   const edits: UserEdit[] = [];
   let user = start;
   for (const rule of rules) {
-    const edit = editOf(rule);
+    const edit = opensChannels && rule.startsWith('(') ? `(&* ${rule.slice(1)}` : editOf(rule);
     const fault = rule.length > CLUSTER_LIMITS.maxUserRulesBytes ? 'it is too long' : faultOf(user, edit, table);
     if (fault !== undefined) return { fault: `Error in ACL SETUSER modifier '${quoted(rule)}': ${fault}` };
     const made = edit === 'reset' ? [edit, ...CLEARING_RULES, 'sanitize-payload'] : [edit];
+    if (edit === 'reset' && opensChannels) made.push('&*');
     edits.push(...made);
     user = made.reduce(editedUser, user);
   }

@@ -27,6 +27,8 @@ export interface RuntimeSettings {
   databases(): number;
   /** The number of databases that the configuration asks for. There may be fewer. */
   readonly promisedDatabases?: number | undefined;
+  /** Whether new users and selectors have all channels, as with `acl-pubsub-default allchannels`. */
+  readonly opensChannels?: boolean;
   /** Returns all values, ordered by name. With `ownStore`, only Redis's parameters, as they hold for that store. */
   all(ownStore?: string): ReadonlyMap<string, string>;
   /** Whether CONFIG SET knows the name. That includes Redis directives that have no value here. */

@@ -26,6 +26,8 @@ import type { LoggingNodes } from './storage-reports.js';
 import { DEFAULT_STORE_SETTINGS, REDIS_ALIASES, SettingRefusal, type StoreRow } from './redis-settings.js';
 import type { SettingsSource } from '../context/settings-source.js';
 
+const PUBSUB_DEFAULT = 'acl-pubsub-default';
+
 /** The default store that is reported until the first cluster table arrives. */
 const UNKNOWN_STORE = storeFromPreset('general', { name: DEFAULT_STORE_NAME });
 const IMMUTABLE = "can't set immutable config";
@@ -57,6 +59,8 @@ export class GatewaySettings implements RuntimeSettings {
     private readonly reportedLogging: () => LoggingNodes = () => 'unknown',
   ) {
     this.fixed = new Map([
+      // The users of the configuration were read with this value.
+      [PUBSUB_DEFAULT, source.directiveValues(new Map()).get(PUBSUB_DEFAULT)?.toLowerCase() ?? 'resetchannels'],
       ['bind', options.advertise.host],
       ['cluster-enabled', shownMode(options) === 'cluster' ? 'yes' : 'no'],
       ['port', String(options.listenPort ?? options.advertise.respPort)],
@@ -75,6 +79,10 @@ export class GatewaySettings implements RuntimeSettings {
 
   get promisedDatabases(): number | undefined {
     return this.options.promisedDatabases;
+  }
+
+  get opensChannels(): boolean {
+    return this.fixed.get(PUBSUB_DEFAULT) === 'allchannels';
   }
 
   all(ownStore?: string): ReadonlyMap<string, string> {

@@ -67,6 +67,7 @@ describe('reading settings', () => {
   it('returns paths and Redis names, in order', () => {
     const all = settings(storeFromPreset('ttl-only', { name: 'default', memoryLimitBytes: 1_048_576 })).all();
     expect(Object.fromEntries(all)).toEqual({
+      'acl-pubsub-default': 'resetchannels',
       appendfsync: 'everysec',
       appendonly: 'no',
       bind: '10.0.0.1',

@@ -6,6 +6,7 @@ import type { StoreDropPlan, UserChange, UserFilePlan, UserStorage } from '#libs
 import {
   basisOf,
   type ChangeOutcome,
+  channelRules,
   CLUSTER_LIMITS,
   type ClusterChange,
   type ClusterUser,
@@ -73,6 +74,9 @@ export class GatewayUserStorage implements UserStorage {
     const stored = this.storedOf(initial.name);
     const isOutdated = stored !== undefined && users.isOutdated(stored);
     const start = isOutdated ? replacingEdits(users.get(initial.name) ?? blankUser(initial.name)) : [];
+    // The coordinator does not start from `initial` if it holds what is left of an earlier user of this name.
+    if (stored !== undefined && !users.has(initial.name))
+      start.push(...channelRules((initial.rules ?? NO_RIGHTS).root));
     // The coordinator would refuse `new` for the stored changes of a user that is no longer configured.
     const isNew = isOutdated && !users.has(initial.name);
     return {

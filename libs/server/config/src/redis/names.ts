@@ -154,6 +154,7 @@ export const OF_PROCESS: readonly string[] = ['daemonize', 'pidfile', 'logfile',
 /** These are listed with the ignored directives, because they are no setting, but they have an effect at the start. */
 export const USED_AT_START: readonly string[] = [
   ...OF_PROCESS,
+  'acl-pubsub-default',
   'cluster-enabled',
   'cluster-databases',
   'cluster-announce-ip',

@@ -14,7 +14,6 @@ const GUARDS: ReadonlyMap<string, Guard> = new Map<string, Guard>([
   ['min-slaves-to-write', ['0', QUORUM]],
   ['replica-read-only', ['no', 'every gateway accepts writes; deny them with ACL rules']],
   ['slave-read-only', ['no', 'every gateway accepts writes; deny them with ACL rules']],
-  ['acl-pubsub-default', ['resetchannels', 'give each user the rule allchannels']],
   ['hide-user-data-from-log', ['no', 'set logging.include_keys to no, which also applies in debug mode']],
   ['import-mode', ['no', 'keys would still expire and be evicted']],
   ...[...REFUSED].map(([name, instead]) => [name, ['', instead]] as const),

@@ -18,14 +18,17 @@ const RULE =
   /^(?:[~%&+(-]|store=|db=|(?:all|reset)(?:keys|channels|stores|dbs)\)?$|(?:all|no)commands\)?$|(?:clearselectors|(?:private|shared)channels)$)/i;
 /** These have no effect here. Redis and Valkey add them when they rewrite their files. */
 const NO_EFFECT = /^(\(?)(?:skip-)?sanitize-payload(\)?)$/i;
+const SELECTOR = /(?<=^| )\((.*?)\)(?= |$)/g;
+const CHANNEL_RULE = /(?:^| )(?:&|(?:all|reset)channels)/i;
 const ALL_RIGHTS = [/^(?:~\*|allkeys)$/i, /^(?:&\*|allchannels)$/i, /^(?:\+@all|allcommands)$/i];
 
 export function applyUsers(merge: Merge): void {
   const listed = merge.layer.get(USERS);
   const list: unknown = listed?.value ?? [];
   if (!Array.isArray(list)) return;
+  const opensChannels = hasAllChannelsByDefault(merge);
   const given = merge.directives.flatMap((directive) => {
-    const user = directive.name === 'user' ? userOf(directive) : undefined;
+    const user = directive.name === 'user' ? userOf(directive, opensChannels) : undefined;
     if (typeof user === 'string') merge.errors.push(`user: ${user} (${directive.origin})`);
     return typeof user === 'object' ? [{ user, directive }] : [];
   });
@@ -47,6 +50,20 @@ export function applyUsers(merge: Merge): void {
   }
 }
 
+function hasAllChannelsByDefault(merge: Merge): boolean {
+  const directive = merge.last('acl-pubsub-default');
+  const value = directive?.words.join(' ').toLowerCase();
+  if (directive !== undefined && value !== 'allchannels' && value !== 'resetchannels')
+    merge.errors.push(`acl-pubsub-default: use allchannels or resetchannels (${directive.origin})`);
+  return value === 'allchannels';
+}
+
+/** Gives all channels to the main rules and to each selector, unless they have a rule for channels. */
+function withAllChannels(rules: readonly string[]): string[] {
+  const text = rules.join(' ').replaceAll(SELECTOR, (all, inner) => (CHANNEL_RULE.test(inner) ? all : `(&* ${inner})`));
+  return (CHANNEL_RULE.test(text.replaceAll(SELECTOR, '')) ? text : `&* ${text}`).trim().split(' ');
+}
+
 function isBuiltIn({ name, login, rules }: User): boolean {
   return name === 'default' && login === OPEN_LOGIN && rules === undefined;
 }
@@ -62,14 +79,14 @@ function overrideRequirepass(merge: Merge, { login = OPEN_LOGIN }: User, directi
 }
 
 /** Returns the user, or why it is refused. */
-function userOf({ words: [name, ...all] }: Directive): User | string {
+function userOf({ words: [name, ...all] }: Directive, opensChannels: boolean): User | string {
   if (name === undefined) return 'needs a name';
   const words = all
     .slice(all.findLastIndex((word) => word.toLowerCase() === 'reset') + 1)
     .map((word) => word.replace(NO_EFFECT, '$1$2'))
     .filter((word) => word !== '');
   const isRule = (word: string): boolean => RULE.test(word) || word === ')';
-  const rules = words.filter(isRule);
+  const rules = opensChannels ? withAllChannels(words.filter(isRule)) : words.filter(isRule);
   const login = loginOf(words.filter((word) => !isRule(word)));
   if (login === undefined) {
     return 'only on, off, nopass, passwords, their hashes and rules for commands, keys, channels and databases are supported';

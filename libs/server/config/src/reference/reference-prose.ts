@@ -46,6 +46,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | tls-cert-file, tls-key-file, tls-key-file-pass, tls-ca-cert-file, tls-auth-clients, tls-protocols | Set \`tls.resp\` and \`tls.rest\`; need \`tls-port\` |
 | protected-mode | Sets \`security.protected_mode\`. It is on by default, except in the images |
 | user, aclfile | Add to \`security.users\`. The login of \`default\` overrides \`requirepass\` if it is off or has hashes. If there are other users, \`default\` needs a password; only a line of its own, in a file without plain passwords, keeps it open. \`ACL LOAD\` and \`ACL SAVE\` read and write the ACL file |
+| acl-pubsub-default | With \`allchannels\`, the users and selectors of \`user\` lines and of \`ACL SETUSER\` start with all channels. It can be set at start only, so give it to every gateway |
 | include | Reads the named files at that place. A relative path starts at the preceding \`dir\` |
 | proto-max-bulk-len | Sets \`limits.max_value_bytes\`, up to 512mb |
 | client-output-buffer-limit | Sets \`limits.normal_output_limit\` and \`limits.pubsub_output_limit\` |
