@@ -74,7 +74,7 @@ export { ALL_KEYS, countedKeys, holdsFor, NO_KEYS, ONE_KEY } from './table/comma
 export type { CommandRow, ReplyMerge } from './table/command-row.js';
 export type { Command, GatewayCommand, Outcome, StorageCommand } from './table/command.js';
 export { unknownCommandText, wrongArityText } from './table/command-errors.js';
-export { arityMatches, hasKeys, KeyIndexes, keyIndexes, numkeysArgument } from './table/command-keys.js';
+export { arityMatches, hasKeys, KeyIndexes, keyIndexes, numkeysArgument, usesDatabase } from './table/command-keys.js';
 export { commandSyntax, renderCommandReference, spokenName } from './table/command-reference.js';
 export { CommandTable } from './table/command-table.js';
 export { type CoordinatorsState, coordinatorsState, isGoneUnnoticed } from './cluster/coordinators-state.js';
@@ -234,7 +234,7 @@ export { definitionOf, type IndexDefinition, maxIdleMsOf } from './search/defini
 export { IndexExpiry } from './search/index-expiry.js';
 export type { NodeSearch, OpenIndex } from './search/node-search.js';
 export { documentSource, indexedType } from './search/sources.js';
-export { missingDatabaseOf, missingDatabaseText, usesDatabase } from './connection/missing-database.js';
+export { missingDatabaseOf, missingDatabaseText } from './connection/missing-database.js';
 export { type KeyLinks, type ShardFacts, STAGED_KEY_CHANGED, type UndoStep } from './history/entry-history.js';
 export type { UndoGaps } from './history/restore-request.js';
 export type { PartitionRelocation, RelocationPlan, RelocationReply, RelocationRequest } from './context/relocations.js';

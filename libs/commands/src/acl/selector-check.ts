@@ -3,9 +3,8 @@ import { allowsAllStores, DEFAULT_STORE_NAME, type KeyMode, type Selector } from
 import { ALL_DATABASES, latin1Bytes, latin1Text, MAX_DATABASES } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import { argumentText, type Request } from '../arguments/request.js';
-import { usesDatabase } from '../connection/missing-database.js';
 import type { CommandDirectory } from '../table/command-directory.js';
-import { accessOfKey, hasKeys, keyIndexes } from '../table/command-keys.js';
+import { accessOfKey, hasKeys, keyIndexes, usesDatabase } from '../table/command-keys.js';
 import type { CommandRow, KeyAccess } from '../table/command-row.js';
 import { SELECTED_DATABASE, type Use } from '../table/request-uses.js';
 import { AllowedCommands } from './allowed-commands.js';

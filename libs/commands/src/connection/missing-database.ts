@@ -5,8 +5,6 @@
 import { integerArgument } from '../arguments/number-arguments.js';
 import type { Request } from '../arguments/request.js';
 import type { RuntimeSettings } from '../context/gateway-context.js';
-import { hasKeys } from '../table/command-keys.js';
-import type { CommandRow } from '../table/command-row.js';
 
 /** Returns the database of a SELECT if it is promised but does not exist. */
 export function missingDatabaseOf(request: Request, settings: RuntimeSettings): number | undefined {
@@ -16,11 +14,4 @@ export function missingDatabaseOf(request: Request, settings: RuntimeSettings): 
 
 export function missingDatabaseText(database: number): string {
   return `ERR DB index is out of range: database ${database} does not exist; SELECT one below the value of CONFIG GET databases`;
-}
-
-/** Whether a command may read or change the keys of the selected database. */
-export function usesDatabase(command: CommandRow): boolean {
-  const { name, route, flags, group } = command;
-  if (name.startsWith('store|') || group === 'pubsub') return false;
-  return route !== 'gateway' || hasKeys(command) || flags.includes('write') || flags.includes('readonly');
 }

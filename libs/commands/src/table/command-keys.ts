@@ -100,3 +100,10 @@ export function accessOfKey({ keys, keyAccess }: CommandRow, nth: number, index:
   if (keys.numkeysIndex === 0) return keyAccess[Math.min(nth, last)];
   return keyAccess[index > keys.numkeysIndex ? last : Math.min(nth, last - 1)];
 }
+
+/** Whether a command may read or change the keys of the selected database. */
+export function usesDatabase(command: CommandRow): boolean {
+  const { name, route, flags, group } = command;
+  if (name.startsWith('store|') || group === 'pubsub') return false;
+  return route !== 'gateway' || hasKeys(command) || flags.includes('write') || flags.includes('readonly');
+}
