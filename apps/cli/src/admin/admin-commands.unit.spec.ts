@@ -385,6 +385,17 @@ describe('status, nodes and stores', () => {
     expect(printed.stdout).toMatch(/^Memory +2.0KiB of 8.0KiB, summed over 2 nodes on 2 hosts$/m);
   });
 
+  it.each([
+    [8 * 2 ** 20, '8.0MiB'],
+    [0, '-'],
+  ])("give a store's limit of %d bytes per node beside the total", async (bytes, text) => {
+    const { cluster, context, printed } = rig();
+    Object.assign(cluster.store, { memory_limit_bytes: bytes, limit_bytes: 24 * 2 ** 20 });
+    await showStores(context);
+    const [titles, cells] = printed.stdout.split('\n').map((line) => line.split(/ {2,}/));
+    expect(['TOTAL LIMIT', 'LIMIT PER NODE'].map((title) => cells[titles.indexOf(title)])).toEqual(['24.0MiB', text]);
+  });
+
   it('give numbers and maps in JSON, and fail without statistics', async () => {
     const { cluster, context, json } = rig({ isJson: true });
     cluster.store.statistics_error = 'TIMEOUT';

@@ -21,8 +21,10 @@ const COLUMNS: readonly Column<Store>[] = [
   field('REPLICAS', 'replicas'),
   field('CONSISTENCY', 'consistency'),
   field('KEYS', 'keys'),
-  ['MEMORY', (store) => sizeText(figure(store['used_bytes']))],
-  ['LIMIT', (store) => sizeText(figure(store['limit_bytes']))],
+  ['TOTAL MEMORY', (store) => sizeText(figure(store['used_bytes']))],
+  ['TOTAL LIMIT', (store) => sizeText(figure(store['limit_bytes']))],
+  // A store without a limit of its own has 0.
+  ['LIMIT PER NODE', (store) => sizeText(figure(store['memory_limit_bytes']) || null)],
   ['HITS', (store) => percentText(store['hits'] || store['misses'] ? figure(store['hit_ratio']) : null)],
   field('EVICTED', 'evicted'),
   field('HEALTH', 'health'),
