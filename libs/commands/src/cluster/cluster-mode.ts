@@ -17,6 +17,16 @@ export function announcesSlots(context: GatewayContext): boolean {
   return context.cluster.emulatedRole === undefined ? isClusterMode(context) : refuse(context);
 }
 
+/** Like {@link announcesSlots}, for CLUSTER NODES. StackExchange.Redis takes any server that answers it for a cluster. */
+export function announcesNodes(context: GatewayContext): boolean {
+  return looksLikeOwnServer(context) ? refuse(context) : announcesSlots(context);
+}
+
+/** Whether the client is confined, and so expects a plain Redis of its own unless the operator has chosen a mode. */
+function looksLikeOwnServer({ cluster, session }: GatewayContext): boolean {
+  return session.ownStore !== undefined && cluster.chosenMode === undefined && cluster.isClusterPort !== true;
+}
+
 /** Like {@link isClusterMode}, regardless of what clients are shown. */
 export function isRealCluster(context: GatewayContext): boolean {
   return context.cluster.mode === 'cluster' || refuse(context);
@@ -26,7 +36,9 @@ export function isRealCluster(context: GatewayContext): boolean {
  * Returns the mode that INFO and HELLO report to this client. A Redis Cluster has only database 0, so a tool that saw
  * `cluster` would leave the database or store that it has selected, and then change the wrong keys.
  */
-export function modeShownTo({ cluster, session }: GatewayContext): ClusterView['mode'] {
+export function modeShownTo(context: GatewayContext): ClusterView['mode'] {
+  if (looksLikeOwnServer(context)) return 'standalone';
+  const { cluster, session } = context;
   const { database, missingDatabase, store, ownStore = DEFAULT_STORE_NAME } = session;
   const hasLeftDefault = database !== 0 || missingDatabase !== undefined || store !== ownStore;
   return hasLeftDefault && cluster.isClusterPort !== true ? 'standalone' : (cluster.shownMode ?? cluster.mode);

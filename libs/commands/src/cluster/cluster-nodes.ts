@@ -3,7 +3,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { AbsentMember, ClusterNodeView, ClusterView, PortShard } from '../context/cluster-view.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { announcedNodes, listedShards, rangesOf } from './announced-shards.js';
-import { announcesSlots } from './cluster-mode.js';
+import { announcesNodes } from './cluster-mode.js';
 
 /**
  * CLUSTER NODES: one line per gateway. The other roles do not speak RESP, so they are not listed. A configured member
@@ -24,7 +24,7 @@ export const clusterNodes = defineGatewayCommand({
 });
 
 function run(context: GatewayContext): void {
-  if (!announcesSlots(context)) return;
+  if (!announcesNodes(context)) return;
   // A script's call has no session.
   const { session } = context as Partial<GatewayContext>;
   if (session !== undefined) session.hasListedNodes = true;

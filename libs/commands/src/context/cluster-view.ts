@@ -167,8 +167,8 @@ export interface HealthView {
 
 export interface ClusterView {
   readonly mode: 'standalone' | 'cluster';
-  /** The mode after `protocols.redis_mode`. Defaults to `mode`. */
-  readonly chosenMode?: ClusterView['mode'];
+  /** `protocols.redis_mode`, unless it is `auto`. */
+  readonly chosenMode?: ClusterView['mode'] | undefined;
   /** The mode that clients are shown, which `sentinel.emulate_replication` also changes. Defaults to `mode`. */
   readonly shownMode?: ClusterView['mode'];
   readonly isClusterPort?: boolean;

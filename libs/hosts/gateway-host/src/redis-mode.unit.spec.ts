@@ -42,6 +42,25 @@ describe('the mode that a gateway reports', () => {
     expect(modesOf(call)).toEqual(new Array(4).fill('cluster'));
   });
 
+  it.each([
+    ['standalone', {}],
+    ['cluster', { redisMode: 'cluster' }],
+    ['cluster', { storageNodeId: 's1' }],
+  ])('is %s for a confined user with the options %j', (mode, options) => {
+    const cluster = new Cluster({ nodes: 1, partitionCount: 4 });
+    cluster.addGateway('g1');
+    cluster.addGateway('shown', options);
+    cluster.advance(2_000);
+    cluster.client().call('store create web');
+    cluster.client().call('acl setuser ann on >pw store=web ~* +@all');
+    cluster.advance(200);
+    const { call } = cluster.client('shown');
+    expect(call('hello 2 auth ann pw')).toContain(mode);
+    expect(modesOf(call)).toEqual(new Array(4).fill(mode));
+    expect(call('cluster nodes').includes('support disabled')).toBe(mode === 'standalone');
+    expect(call('cluster slots', 'cluster shards', 'cluster info')).not.toContain('support disabled');
+  });
+
   it('is standalone after the SELECT of a promised database', () => {
     expect(clientOf({ promisedDatabases: 64 }).call('select 20', 'info cluster')).toContain('cluster_enabled:0');
   });

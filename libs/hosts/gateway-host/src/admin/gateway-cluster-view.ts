@@ -98,8 +98,8 @@ export class GatewayClusterView implements ClusterView {
     return this.port !== undefined;
   }
 
-  get chosenMode(): ClusterView['mode'] {
-    return this.options.redisMode ?? this.mode;
+  get chosenMode(): ClusterView['mode'] | undefined {
+    return this.options.redisMode;
   }
 
   get clusterId(): string {
