@@ -68,7 +68,17 @@ const HEARTBEAT: Heartbeat = {
     hits: 4,
     misses: 5,
     operations: 6,
-    stores: [{ storeId: 7, keys: 1, expiringKeys: 2, usedBytes: 3, limitBytes: 4 }],
+    stores: [
+      { storeId: 7, keys: 1, expiringKeys: 2, usedBytes: 3, limitBytes: 4 },
+      {
+        storeId: 8,
+        keys: 1,
+        expiringKeys: 2,
+        usedBytes: 3,
+        limitBytes: 4,
+        counters: { hits: 5, misses: 6, expired: 7, evicted: 8 },
+      },
+    ],
     evicted: 7,
     expired: 8,
     connections: 9,

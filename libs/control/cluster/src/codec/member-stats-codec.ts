@@ -39,6 +39,12 @@ const STORE_COUNTS = {
   usedBytes: 'used bytes of a store',
   limitBytes: 'limit bytes of a store',
 };
+const STORE_COUNTERS = {
+  hits: 'hits of a store',
+  misses: 'misses of a store',
+  expired: 'expired keys of a store',
+  evicted: 'evicted keys of a store',
+};
 const SERVED_COUNTS = {
   keys: 'served keys',
   expiringKeys: 'served expiring keys',
@@ -97,6 +103,7 @@ export function fromStats(stats: MemberStats): MessageInitShape<typeof MemberSta
       storeId: store.storeId,
       ...fromCounts(store, STORE_COUNTS),
       erasedAtMs: toCount(store.erasedAtMs ?? 0),
+      ...(store.counters && { counters: fromCounts(store.counters, STORE_COUNTERS) }),
     })),
     logRefuses: stats.logRefuses,
     ...(stats.disk && { disk: fromDiskStats(stats.disk) }),
@@ -183,6 +190,7 @@ export function toStats(message: StatsMessage): MemberStats {
       storeId: store.storeId,
       ...toCounts(store, STORE_COUNTS),
       ...(store.erasedAtMs > 0n && { erasedAtMs: toNumber(store.erasedAtMs, 'erased at ms') }),
+      ...(store.counters && { counters: toCounts(store.counters, STORE_COUNTERS) }),
     })),
     logRefuses: message.logRefuses,
     ...(message.disk && { disk: toDiskStats(message.disk) }),

@@ -290,6 +290,8 @@ export interface StoreStats {
   readonly limitBytes: number;
   /** The time of the latest marker whose erased values are in none of the node's files. */
   readonly erasedAtMs?: number;
+  /** The store's share of the member's counters. Absent while all are 0. */
+  readonly counters?: Pick<MemberStats, 'hits' | 'misses' | 'expired' | 'evicted'>;
 }
 
 export interface MoveProgress {

@@ -47,8 +47,10 @@ export class StorageReports {
 
   /** Zeroes the cached counters after the storage nodes have reset theirs. The next heartbeats replace them. */
   resetCounters(): void {
+    const counters = { hits: 0, misses: 0, expired: 0, evicted: 0 };
     for (const [id, { stats, atMs }] of this.byId) {
-      this.byId.set(id, { stats: { ...stats, hits: 0, misses: 0, expired: 0, evicted: 0 }, atMs });
+      const stores = stats.stores.map((store) => ({ ...store, counters }));
+      this.byId.set(id, { stats: { ...stats, ...counters, stores }, atMs });
     }
   }
 

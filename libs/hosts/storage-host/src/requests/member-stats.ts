@@ -64,7 +64,7 @@ export function memberStats({
     connections,
     cpuMs: processUsage?.cpuMs() ?? 0,
     rssBytes: processUsage?.rssBytes() ?? 0,
-    stores: perStore,
+    stores: perStore.map((stats, at) => ({ ...stats, ...all[at].statistics.reported() })),
     logRefuses: durability.refusal !== undefined,
     ...(durability.disk && { disk: durability.disk }),
     details: {

@@ -1,3 +1,4 @@
+import type { StoreStats } from '#libs/control/cluster';
 import { CONFLICT_OUTCOMES } from '#libs/durability/conflicts';
 import { LatencyHistogram } from '#libs/foundation/kernel';
 
@@ -32,6 +33,13 @@ export class StoreStatistics {
   refusals = 0;
   /** Time per operation, averaged over each frame. */
   readonly latency = new LatencyHistogram('coarse');
+
+  /** Returns the counters that heartbeats carry, unless all are 0. */
+  reported(): Pick<StoreStats, 'counters'> {
+    const { hits, misses, expired } = this;
+    const evicted = EVICTION_CAUSES.reduce((sum, cause) => sum + this.evicted[cause], 0);
+    return hits + misses + expired + evicted === 0 ? {} : { counters: { hits, misses, expired, evicted } };
+  }
 
   reset(): void {
     this.hits = 0;
