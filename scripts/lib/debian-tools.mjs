@@ -20,6 +20,7 @@ const PACKAGE_OF_LARGE_PROGRAM = {
   prometheus: 'prometheus',
   promtool: 'prometheus',
   amtool: 'prometheus-alertmanager',
+  'prometheus-redis-exporter': 'prometheus-redis-exporter',
   sidekiq: 'ruby-sidekiq',
   php: 'php-cli',
   saslpasswd2: 'sasl2-bin',

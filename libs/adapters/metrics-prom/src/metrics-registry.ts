@@ -20,8 +20,9 @@ export interface ArrayCounterOptions extends MetricText {
   readonly labelName: string;
   /** Label value i corresponds to element i of the array. */
   readonly labelValues: readonly string[];
-  /** Totals since the start, one per label value. */
-  readonly read: () => Float64Array;
+  readonly groupName: string;
+  /** Totals since the start, one per label value, by the value of the label `groupName`. */
+  readonly read: () => ReadonlyMap<string, Float64Array>;
 }
 
 /** prom-client gives these gauges the suffix of a counter. */
@@ -82,17 +83,19 @@ export class MetricsRegistry {
   }
 
   /**
-   * Registers a counter backed by a typed array. Labels with a zero total are omitted, because few of the 250 commands
+   * Registers a counter backed by typed arrays. Labels with a zero total are omitted, because few of the 250 commands
    * in a table are in use.
    */
-  counterFromArray({ name, help, labelName, labelValues, read }: ArrayCounterOptions): void {
+  counterFromArray({ name, help, labelName, labelValues, groupName, read }: ArrayCounterOptions): void {
     const samples = function* (): Generator<MetricSample> {
-      const totals = read();
-      for (let row = 0; row < labelValues.length; row++) {
-        if (totals[row] > 0) yield { labels: { [labelName]: labelValues[row] }, value: totals[row] };
+      for (const [group, totals] of read()) {
+        for (let row = 0; row < labelValues.length; row++) {
+          if (totals[row] > 0)
+            yield { labels: { [labelName]: labelValues[row], ...labelOf(groupName, group) }, value: totals[row] };
+        }
       }
     };
-    this.counter({ name, help, labelNames: [labelName], read: samples });
+    this.counter({ name, help, labelNames: [labelName, groupName], read: samples });
   }
 
   /** Registers a gauge. Label sets that `read` no longer returns are removed. */
@@ -140,6 +143,11 @@ export class MetricsRegistry {
   }
 }
 
+/** To Prometheus, an empty label is the same as none. */
+function labelOf(name: string, value: string): MetricSample['labels'] {
+  return value === '' ? {} : { [name]: value };
+}
+
 function unlabeled(text: MetricText, read: () => number | undefined): SampledOptions {
   const samples = (): MetricSample[] => {
     const value = read();
@@ -150,6 +158,6 @@ function unlabeled(text: MetricText, read: () => number | undefined): SampledOpt
 
 function labeled(text: MetricText, label: string, read: () => Readonly<Record<string, number>>): SampledOptions {
   const samples = (): MetricSample[] =>
-    Object.entries(read()).map(([name, value]) => ({ labels: { [label]: name }, value }));
+    Object.entries(read()).map(([name, value]) => ({ labels: labelOf(label, name), value }));
   return { ...text, labelNames: [label], read: samples };
 }

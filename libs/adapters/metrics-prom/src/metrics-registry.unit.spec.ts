@@ -10,19 +10,26 @@ async function samplesOf(registry: MetricsRegistry): Promise<string[]> {
 describe('MetricsRegistry', () => {
   it('renders the totals of a typed array at scrape time', async () => {
     const registry = registryOf();
-    const totals = new Float64Array(3);
+    const [totals, inShop] = [new Float64Array(3), new Float64Array(3)];
     registry.counterFromArray({
       ...METRICS.requests,
       labelName: 'operation',
       labelValues: ['GET', 'SET', 'DELETE'],
-      read: () => totals,
+      groupName: 'store',
+      read: () =>
+        new Map([
+          ['', totals],
+          ['shop', inShop],
+        ]),
     });
     expect(await samplesOf(registry)).toEqual([]);
     totals[0] = 2;
     totals[2] = 2 ** 40;
+    inShop[1] = 5;
     expect(await samplesOf(registry)).toEqual([
       'hypercache_requests_total{operation="GET",node="n1",role="gateway"} 2',
       'hypercache_requests_total{operation="DELETE",node="n1",role="gateway"} 1099511627776',
+      'hypercache_requests_total{operation="SET",store="shop",node="n1",role="gateway"} 5',
     ]);
     totals[0]++;
     expect((await samplesOf(registry))[0]).toMatch(/ 3$/);

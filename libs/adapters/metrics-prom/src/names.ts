@@ -7,11 +7,11 @@ import type { MetricText } from './metric-text.js';
 export const METRICS = {
   requests: {
     name: 'hypercache_requests_total',
-    help: 'Commands received, by command.',
+    help: 'Commands received, by command and store. The store default has no label, and stores beyond 64 share the label (other).',
   },
   requestErrors: {
     name: 'hypercache_request_errors_total',
-    help: 'Commands that returned an error, by command.',
+    help: 'Commands that returned an error, by command and store, as for the commands received.',
   },
   requestDuration: {
     name: 'hypercache_request_duration_seconds',
@@ -271,7 +271,7 @@ export const METRICS = {
   },
   connections: {
     name: 'hypercache_connections',
-    help: 'Open client connections.',
+    help: 'Open client connections, by selected store, as for the commands received.',
   },
   channelMessages: {
     name: 'hypercache_channel_messages_total',

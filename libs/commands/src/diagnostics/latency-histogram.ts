@@ -21,6 +21,8 @@ export const latencyHistogram = defineGatewayCommand({
 
 function run(context: GatewayContext<'diagnostics'>): void {
   const { request, table } = context;
+  // The histograms cover all stores.
+  if (context.session.ownStore !== undefined) return context.reply.mapHeader(0);
   const known = new Set(table.all().map(({ name }) => name));
   const wanted = request.count === 2 ? known : new Set<string>();
   for (let i = 2; i < request.count; i++) {

@@ -409,7 +409,8 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     settings,
     inFlight: () => router.operations.count,
     sessions: () => connections.sessions(),
-    filteredMisses: () => stores().reduce((sum, { id }) => sum + (nearFilters.figuresOf(id)?.hits ?? 0), 0),
+    filteredMisses: (storeId) =>
+      stores().reduce((sum, { id }) => sum + (id === (storeId ?? id) ? (nearFilters.figuresOf(id)?.hits ?? 0) : 0), 0),
     users: connections.users,
     listeners: pubsub.listeners,
     tracking: dataPath.tracking,
@@ -555,7 +556,7 @@ function wireServices(
       const stats = yield* fetchStats(info.waitsWhileBusy(sections), ownStore);
       return info.withStats(
         stats,
-        sections.includes('latencystats') ? yield* diagnostics.commandLatencies() : undefined,
+        sections.includes('latencystats') && ownStore === undefined ? yield* diagnostics.commandLatencies() : undefined,
       );
     },
     *neededDatabases() {

@@ -262,8 +262,8 @@ describe('INFO about commands', () => {
 
   it('times the commands of the gateway by turn', () => {
     const { gateway, time } = new GatewayBench();
-    const { localTimes, times } = gateway.statistics;
-    for (const id of [1, 2, 1]) localTimes.add(id);
+    const { localTimes, times, traffic } = gateway.statistics;
+    for (const id of [1, 2, 1]) localTimes.add(id, traffic.ofDefault);
     for (let turn = 0; turn < 2; turn++) localTimes.endTurn(time, time.monotonicMs() - 500);
     times.settle(time.monotonicMs() + 2_000, false);
     expect([...times.seconds.subarray(0, 4)]).toEqual([0, 1, 0.5, 0]);

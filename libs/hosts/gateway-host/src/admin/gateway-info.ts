@@ -1,25 +1,30 @@
 /**
  * The sections of INFO. Figures about data come from the storage nodes and cover the whole cluster, as do the latency
- * percentiles. The other figures about clients, commands and the process describe this gateway.
+ * percentiles. The other figures about clients, commands and the process describe this gateway. A confined user
+ * sees only the fields of `confined-fields.ts`.
  */
 import type { CommandLatency, InfoViewer, RuntimeSettings, ServerInfo } from '#libs/commands';
 import { decodeHeartbeat, type MemberStats, type TableStore } from '#libs/control/cluster';
+import { StoreTraffic } from '../context/store-traffic.js';
+import { NO_STORE_ID } from '../sessions/client-state.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
 import { ClientMemory } from './info/client-memory.js';
 import { commandSection, errorSection, latencySection } from './info/command-sections.js';
+import { isShownToConfined } from './info/confined-fields.js';
 import { keyCount, keyspaceSection, storesSection } from './info/keyspace-section.js';
 import { MemorySection, scriptRows, withHuman } from './info/memory-section.js';
 import { modulesSection } from './info/modules-section.js';
 import { persistenceSection } from './info/persistence-section.js';
 import { replicationSection } from './info/replication-section.js';
-import { type Rows, sumOf } from './info/rows.js';
+import { type OwnScope, type Rows, sumOf } from './info/rows.js';
 import { StatsSection, type StatsSectionParts } from './info/stats-section.js';
 import type { NodeStats, StorageReports } from './storage-reports.js';
 
 const SECTIONS_WITH_TOTALS = new Set(['memory', 'persistence', 'stats', 'CPU', 'keyspace', 'stores']);
 
 type Mode = GatewayClusterView['mode'];
+type ScopedViewer = InfoViewer & { readonly own: OwnScope | undefined };
 
 export interface GatewayInfoParts extends StatsSectionParts {
   readonly view: GatewayClusterView;
@@ -35,10 +40,10 @@ export class GatewayInfo implements ServerInfo {
   /** The sections in the order in which INFO prints them. */
   private readonly renderers = new Map<
     string,
-    (nodes: readonly MemberStats[], latencies: readonly CommandLatency[], viewer: InfoViewer) => Rows
+    (nodes: readonly MemberStats[], latencies: readonly CommandLatency[], viewer: ScopedViewer) => Rows
   >([
     ['server', (_nodes, _latencies, { mode }) => this.server(mode)],
-    ['clients', () => this.clients()],
+    ['clients', (_nodes, _, { own }) => this.clients(own)],
     [
       'memory',
       (nodes, _, { ownStore }) => [...this.memory.render(nodes, this.parts.stores(), ownStore), ...this.ownMemory()],
@@ -48,20 +53,17 @@ export class GatewayInfo implements ServerInfo {
       (nodes) =>
         persistenceSection(nodes, this.parts.settings.all().get('appendonly') === 'yes', this.parts.loading.isActive),
     ],
-    [
-      'stats',
-      (nodes, _, { ownStore }) => [...this.stats.render(nodes), ...(ownStore ? [] : this.stats.hotReads(nodes))],
-    ],
-    ['replication', (nodes) => replicationSection(nodes, this.parts.view.emulatedRole)],
+    ['stats', (nodes, _, { own }) => this.stats.render(nodes, own)],
+    ['replication', (nodes, _, { own }) => replicationSection(nodes, this.parts.view.emulatedRole, own !== undefined)],
     ['CPU', (nodes) => this.cpu(nodes)],
     ['modules', modulesSection],
-    ['commandstats', () => this.commandStats()],
-    ['errorstats', (_nodes, _, { ownStore }) => errorSection(this.parts.statistics, this.parts.stores(), ownStore)],
+    ['commandstats', (_nodes, _, { own }) => this.commandStats(own)],
+    ['errorstats', (_nodes, _, { own }) => errorSection((own?.traffic ?? this.parts.statistics).errorReplies)],
     ['latencystats', (_, latencies) => latencySection(latencies)],
     ['cluster', (_nodes, _latencies, { mode }) => [['cluster_enabled', Number(mode === 'cluster')]]],
     ['keyspace', (nodes, _, { ownStore }) => keyspaceSection(nodes, this.parts.stores(), ownStore)],
-    ['stores', (nodes, _, { ownStore }) => (ownStore ? [] : storesSection(nodes, this.parts.stores()))],
-    ['hypercache', (_nodes, _, { ownStore }) => [...this.hypercache(), ...(ownStore ? [] : this.access())]],
+    ['stores', (nodes) => storesSection(nodes, this.parts.stores())],
+    ['hypercache', () => [...this.hypercache(), ...this.access()]],
   ]);
   readonly sections = [...this.renderers.keys()];
   readonly defaultSections = this.sections.filter(
@@ -81,6 +83,7 @@ export class GatewayInfo implements ServerInfo {
   private readonly stats: StatsSection;
   private readonly clientMemory: ClientMemory;
   private readonly startedAtMs: number;
+  private readonly noTraffic = new StoreTraffic(0, '', true);
 
   constructor(private readonly parts: GatewayInfoParts) {
     this.startedAtMs = parts.clock.monotonicMs();
@@ -130,8 +133,11 @@ export class GatewayInfo implements ServerInfo {
     nodes: NodeStats = this.parts.reports.current(),
     latencies: readonly CommandLatency[] = [],
   ): ReturnType<ServerInfo['render']> {
-    const rows = this.renderers.get(section)?.(this.inScope(nodes), latencies, viewer) ?? [];
-    return rows.map(([field, value]) => [field, String(value)]);
+    const own = viewer.ownStore === undefined ? undefined : this.scopeOf(viewer.ownStore);
+    const rows = this.renderers.get(section)?.(this.inScope(nodes), latencies, { ...viewer, own }) ?? [];
+    return rows
+      .filter(([field]) => own === undefined || isShownToConfined(field))
+      .map(([field, value]) => [field, String(value)]);
   }
 
   /** Returns the keys of a store without their replicas, as of the storage nodes' last heartbeats. */
@@ -154,6 +160,15 @@ export class GatewayInfo implements ServerInfo {
   private inScope(nodes: NodeStats): MemberStats[] {
     const map = this.parts.view.port?.map;
     return [...nodes].filter(([nodeId]) => map?.covers(nodeId) !== false).map(([, stats]) => stats);
+  }
+
+  private scopeOf(store: string): OwnScope {
+    const storeId = this.parts.stores().find(({ name }) => name === store)?.id ?? NO_STORE_ID;
+    return {
+      storeId,
+      traffic: this.parts.statistics.traffic.confined.get(storeId) ?? this.noTraffic,
+      sessions: () => [...this.parts.sessions()].filter((each) => each.authenticated && each.ownStore === store),
+    };
   }
 
   private server(mode: Mode): Rows {
@@ -182,17 +197,22 @@ export class GatewayInfo implements ServerInfo {
     ];
   }
 
-  private clients(): Rows {
+  private clients(own: OwnScope | undefined): Rows {
     const { mode, state } = this.parts.pause;
     const leftMs = mode === 'none' ? 0 : Math.max(0, Math.ceil(state.endMs - this.parts.clock.monotonicMs()));
-    const sessions = [...this.parts.sessions()];
+    const sessions = own?.sessions() ?? [...this.parts.sessions()];
     return [
-      ['connected_clients', this.parts.statistics.connectionsOpen],
+      ['connected_clients', sessions.length],
       ['maxclients', this.parts.options.maxClients],
       ['client_recent_max_input_buffer', this.clientMemory.recentMaxBytes('input')],
       ['client_recent_max_output_buffer', this.clientMemory.recentMaxBytes('output')],
       ['blocked_clients', sumOf(sessions, ({ wait }) => Number(wait?.isWaiting === true))],
-      ['tracking_clients', this.parts.tracking.clientCount],
+      [
+        'tracking_clients',
+        own === undefined
+          ? this.parts.tracking.clientCount
+          : sumOf(sessions, ({ tracking }) => Number(tracking !== undefined)),
+      ],
       ['pubsub_clients', sumOf(sessions, ({ subscriptions }) => Number(subscriptions !== undefined))],
       ['watching_clients', sumOf(sessions, ({ watches }) => Number(watches !== undefined))],
       ['paused_reason', mode === 'none' ? 'none' : 'client_pause'],
@@ -212,11 +232,11 @@ export class GatewayInfo implements ServerInfo {
     ];
   }
 
-  private commandStats(): Rows {
+  private commandStats(own: OwnScope | undefined): Rows {
     const { commands, statistics, clock } = this.parts;
     // The commands of the current turn have yet to claim their time.
     statistics.times.settle(clock.monotonicMs(), true);
-    return commandSection(commands, statistics);
+    return commandSection(commands, own?.traffic ?? statistics, (own?.traffic ?? statistics.times).seconds);
   }
 
   private cpu(nodes: readonly MemberStats[]): Rows {
@@ -253,7 +273,7 @@ export class GatewayInfo implements ServerInfo {
     ];
   }
 
-  /** The fields about users, which a confined user does not see. Names may contain the separators, so they are percent-encoded. */
+  /** The fields about users. Names may contain the separators, so they are percent-encoded. */
   private access(): Rows {
     const { options, users, view } = this.parts;
     const scripts = (view.health().longScripts ?? []).map(([node, script]) => `${node}=${encodeURIComponent(script)}`);

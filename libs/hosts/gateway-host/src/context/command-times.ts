@@ -5,6 +5,7 @@
  * ended in it, in proportion to their latencies.
  */
 import { LatencyHistogram } from '#libs/foundation/kernel';
+import type { StoreTraffic } from './store-traffic.js';
 
 /** The arrays are indexed by command id. A command gets its histograms when it is first used. */
 export class CommandTimes {
@@ -13,6 +14,8 @@ export class CommandTimes {
   /** The latencies of the current interval, and their sums. */
   private readonly latencies: (LatencyHistogram | undefined)[];
   private readonly latencySumMs: Float64Array;
+  /** The confined users' counters that have latencies in the current interval. */
+  private readonly sharers: StoreTraffic[] = [];
   /** The time that has passed and that no command has been given yet. */
   private freeMs = 0;
 
@@ -27,15 +30,20 @@ export class CommandTimes {
   }
 
   /** Records that `calls` whole commands had a latency of `ms` each. */
-  add(commandId: number, ms: number, calls = 1): void {
+  add(commandId: number, ms: number, calls = 1, traffic?: StoreTraffic): void {
     (this.latencies[commandId] ??= new LatencyHistogram('fine')).record(ms, calls);
     this.latencySumMs[commandId] += calls * ms;
+    if (traffic === undefined || !traffic.isConfined) return;
+    traffic.latencySumMs[commandId] += calls * ms;
+    if (!traffic.hasLatencies) this.sharers.push(traffic);
+    traffic.hasLatencies = true;
   }
 
   /** Records a command whose execution time is known. */
-  addMeasured(commandId: number, ms: number): void {
+  addMeasured(commandId: number, ms: number, traffic?: StoreTraffic): void {
     (this.histograms[commandId] ??= new LatencyHistogram('fine')).record(ms, 1);
     this.seconds[commandId] += ms / 1000;
+    if (traffic?.isConfined === true) traffic.seconds[commandId] += ms / 1000;
     this.freeMs -= ms;
   }
 
@@ -52,7 +60,12 @@ export class CommandTimes {
       if (latencies === undefined || latencies.isEmpty) continue;
       this.seconds[id] += (scale * latencySumMs[id]) / 1000;
       latencies.moveTo((this.histograms[id] ??= new LatencyHistogram('fine')), scale);
+      for (const traffic of this.sharers) {
+        traffic.seconds[id] += (scale * traffic.latencySumMs[id]) / 1000;
+        traffic.latencySumMs[id] = 0;
+      }
     }
+    while (this.sharers.length > 0) (this.sharers.pop() as StoreTraffic).hasLatencies = false;
     latencySumMs.fill(0);
     this.freeMs = isBusy ? Math.max(0, this.freeMs - totalMs) : 0;
   }

@@ -2,6 +2,7 @@ import { ErrorCounts } from './error-counts.js';
 import { CommandTimes } from './command-times.js';
 import { LocalTimes } from './local-times.js';
 import { type CostOwner, NodeCosts } from './node-costs.js';
+import { type CountedClient, type StoreTraffic, TrafficByStore } from './store-traffic.js';
 import { TransactionStatistics } from './transaction-statistics.js';
 
 /** The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts all larger values. */
@@ -11,11 +12,6 @@ export const LATENCY_BUCKETS_SECONDS = [
 
 const BUCKETS = LATENCY_BUCKETS_SECONDS.length + 1;
 const BOUNDS_MS = Float64Array.from(LATENCY_BUCKETS_SECONDS, (seconds) => seconds * 1000);
-
-interface ErrorReceiver {
-  readonly ownStore: string | undefined;
-  readonly storeId: number;
-}
 
 /**
  * The counters of a gateway, as plain numbers and typed arrays. The hot path increments them, and the metrics adapter
@@ -27,8 +23,7 @@ export class GatewayStatistics {
   /** The errors of commands that were refused before they ran. They are also counted in `errors`. */
   readonly rejected: Float64Array;
   readonly errorReplies = new ErrorCounts();
-  /** The error replies to confined users, by the id of their store. A code can be a key or the name of an index. */
-  readonly errorRepliesByStore = new Map<number, ErrorCounts>();
+  readonly traffic: TrafficByStore;
   readonly transactions = new TransactionStatistics();
   readonly localTimes: LocalTimes;
   readonly times: CommandTimes;
@@ -74,7 +69,8 @@ export class GatewayStatistics {
     this.errors = new Float64Array(commandIds);
     this.rejected = new Float64Array(commandIds);
     this.times = new CommandTimes(commandIds, nowMs);
-    this.localTimes = new LocalTimes(commandIds, this.times);
+    this.localTimes = new LocalTimes(this.times);
+    this.traffic = new TrafficByStore(commandIds);
     this.latencyCounts = new Float64Array(commandIds * BUCKETS);
     this.latencySumSeconds = new Float64Array(commandIds);
   }
@@ -92,10 +88,16 @@ export class GatewayStatistics {
   }
 
   /** Records the time of a whole command. Without an `owner`, it is estimated from the latency. */
-  observeCall(commandId: number, owner: CostOwner | undefined, startedMs: number, nowMs: number): void {
+  observeCall(
+    commandId: number,
+    owner: CostOwner | undefined,
+    startedMs: number,
+    nowMs: number,
+    traffic: StoreTraffic | undefined,
+  ): void {
     const measuredMs = this.costs.latestMs < startedMs || owner === undefined ? 0 : this.costs.ownMs(owner, startedMs);
-    if (measuredMs > 0) this.times.addMeasured(commandId, measuredMs);
-    else this.times.add(commandId, nowMs - startedMs);
+    if (measuredMs > 0) this.times.addMeasured(commandId, measuredMs, traffic);
+    else this.times.add(commandId, nowMs - startedMs, 1, traffic);
   }
 
   totalRequests(): number {
@@ -104,12 +106,25 @@ export class GatewayStatistics {
     return total;
   }
 
-  countErrorReply(client: ErrorReceiver, buffer: Uint8Array, offset: number, length: number): void {
+  countRequest(client: CountedClient, commandId: number): void {
+    const traffic = this.traffic.of(client);
+    this.requests[commandId]++;
+    traffic.requests[commandId]++;
+    traffic.processed++;
+  }
+
+  /** The command has been counted as a request. */
+  countRejection(client: CountedClient, commandId: number): void {
+    const traffic = this.traffic.of(client);
+    this.rejected[commandId]++;
+    traffic.rejected[commandId]++;
+    traffic.processed--;
+  }
+
+  countErrorReply(client: CountedClient, buffer: Uint8Array, offset: number, length: number): void {
     this.errorReplies.add(buffer, offset, length);
-    if (client.ownStore === undefined) return;
-    let counts = this.errorRepliesByStore.get(client.storeId);
-    if (counts === undefined) this.errorRepliesByStore.set(client.storeId, (counts = new ErrorCounts()));
-    counts.add(buffer, offset, length);
+    const { isConfined, errorReplies } = this.traffic.of(client);
+    if (isConfined) errorReplies.add(buffer, offset, length);
   }
 
   /** As in Redis, a command that was refused has not been processed. */
@@ -123,7 +138,7 @@ export class GatewayStatistics {
     this.errors.fill(0);
     this.rejected.fill(0);
     this.errorReplies.reset();
-    this.errorRepliesByStore.clear();
+    this.traffic.reset();
     this.times.seconds.fill(0);
     this.latencyCounts.fill(0);
     this.latencySumSeconds.fill(0);

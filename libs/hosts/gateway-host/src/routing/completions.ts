@@ -3,10 +3,13 @@ import type { ScannedCalls } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import { type CostOwner, costOwnerOf } from '../context/node-costs.js';
 import type { GatewayStatistics } from '../context/statistics.js';
+import type { StoreTraffic } from '../context/store-traffic.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { EndedCommand, RoutedOperations, SlowOperations, TimedCommand } from './router-events.js';
 
 const MINUS = 0x2d;
+
+type Operations = RoutedOperations['operations'];
 
 export class Completions {
   /** The slow log's threshold. It is read once for all replies of a frame. */
@@ -25,22 +28,30 @@ export class Completions {
   }
 
   /** Records the duration of an operation that a node has answered. */
-  onAnswered(sink: ReplySink, commandId: number, startedMs: number, ordinal: number): void {
+  onAnswered(operations: Operations, entry: number): void {
     const { statistics, nowMs } = this;
+    const sink = operations.sinks[entry] as ReplySink;
+    const commandId = operations.commandIds[entry];
+    const startedMs = operations.startedMs[entry];
+    const traffic = operations.flows[entry]?.client.traffic;
     const { steps } = sink;
     statistics.observeLatency(commandId, nowMs - (steps?.startedMs ?? startedMs));
-    if (steps !== undefined) steps.answered++;
-    else if (sink.countsAsCall !== false)
-      statistics.observeCall(commandId, costOwnerOf(sink, ordinal), startedMs, nowMs);
+    if (steps !== undefined) {
+      steps.answered++;
+      steps.traffic = traffic;
+    } else if (sink.countsAsCall !== false)
+      statistics.observeCall(commandId, costOwnerOf(sink, operations.ordinals[entry]), startedMs, nowMs, traffic);
   }
 
   /** As {@link onAnswered}, for the calls of a run. Consecutive calls of one command are recorded together. */
-  onRunAnswered(calls: ScannedCalls, first: number, startedMs: number): void {
+  onRunAnswered(calls: ScannedCalls, first: number, operations: Operations, entry: number): void {
+    const startedMs = operations.startedMs[entry];
+    const traffic = operations.flows[entry]?.client.traffic;
     const end = calls.runEndOf(first);
     for (let from = first, i = first + 1; i <= end; i++) {
       if (i < end && calls.commandIdOf(i) === calls.commandIdOf(from)) continue;
       this.statistics.observeLatency(calls.commandIdOf(from), this.nowMs - startedMs, i - from);
-      this.statistics.times.add(calls.commandIdOf(from), this.nowMs - startedMs, i - from);
+      this.statistics.times.add(calls.commandIdOf(from), this.nowMs - startedMs, i - from, traffic);
       from = i;
     }
   }
@@ -51,7 +62,7 @@ export class Completions {
     const isError = buffer[offset] === MINUS;
     const isSlow = this.isSlow(operations.startedMs[entry]);
     if ((!isError && !isSlow) || operations.sinks[entry]?.isOwn === true) return;
-    if (isError) this.countError(operations.commandIds[entry]);
+    if (isError) this.countError(operations.commandIds[entry], operations.flows[entry]?.client.traffic);
     if (isSlow) this.slow.onSlowOperation(router, entry, this.nowMs, errorWord(buffer, offset, length));
   }
 
@@ -76,7 +87,8 @@ export class Completions {
     this.slow.onSlowCommand(command, this.nowMs);
   }
 
-  countError(commandId: number): void {
+  countError(commandId: number, traffic: StoreTraffic | undefined): void {
     this.statistics.errors[commandId]++;
+    (traffic ?? this.statistics.traffic.ofDefault).errors[commandId]++;
   }
 }

@@ -301,7 +301,13 @@ export class OperationRouter {
     // Nodes do not report cheap steps, whose times can add up.
     const isMeasured = 2 * this.base.statistics.costs.ownMs(steps, steps.startedMs) >= nowMs - steps.startedMs;
     if (isAnswered)
-      this.base.statistics.observeCall(command.commandId, isMeasured ? steps : undefined, steps.startedMs, nowMs);
+      this.base.statistics.observeCall(
+        command.commandId,
+        isMeasured ? steps : undefined,
+        steps.startedMs,
+        nowMs,
+        steps.traffic,
+      );
     this.completions.begin(nowMs);
     if (this.completions.isSlow(steps.startedMs)) this.completions.endSlowly(command);
   }
@@ -596,7 +602,7 @@ export class OperationRouter {
   ): void => {
     const { operations, completions } = this;
     const sink = operations.sinks[entry] as ReplySink;
-    completions.onAnswered(sink, operations.commandIds[entry], operations.startedMs[entry], operations.ordinals[entry]);
+    completions.onAnswered(operations, entry);
     completions.endOperation(this, entry, buffer, offset, length);
     const position = operations.positions[entry];
     if (this.routes.heldCount > 0 && operations.readPlaces[entry] !== READ_PLACES.replica)
@@ -633,7 +639,7 @@ export class OperationRouter {
       this.completeEach(this.runs.dissolve(entry), calls, nowMs);
       return countedBytes;
     }
-    completions.onRunAnswered(calls, first, operations.startedMs[entry]);
+    completions.onRunAnswered(calls, first, operations, entry);
     for (let i = first; i < end; i++) routes.outstanding[calls.partitionOf(i)]--;
     if (this.failover.isOn)
       for (let i = first; i < end; i++)
@@ -664,8 +670,7 @@ export class OperationRouter {
     const needsGrant = status === REPLY_STATUS.needsGrant;
     // Settling can release held operations, which must find the flow fenced.
     if (status === REPLY_STATUS.spans) {
-      const { sinks, commandIds, startedMs, ordinals } = this.operations;
-      this.completions.onAnswered(sinks[entry] as ReplySink, commandIds[entry], startedMs[entry], ordinals[entry]);
+      this.completions.onAnswered(this.operations, entry);
       this.deferred.addSpanning(entry, this.records.copyOf(entry));
     } else if ((status === REPLY_STATUS.deferred || needsGrant) && flow !== undefined)
       this.deferred.add(entry, flow, this.records.copyOf(entry), needsGrant);

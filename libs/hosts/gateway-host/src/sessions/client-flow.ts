@@ -5,6 +5,7 @@
  */
 import { backoffMs } from '#libs/foundation/kernel';
 import type { OperationFlow } from '#libs/protocol/wire';
+import type { StoreTraffic } from '../context/store-traffic.js';
 import { ConnectionOrder } from '../retries/retry-policy.js';
 import type { HeldTicket, ReplySink } from './reply-sink.js';
 import type { Schedule } from './schedule.js';
@@ -41,6 +42,7 @@ export interface FlowClient {
   readonly replyCapacity: number;
   /** The memory that the replies in the client's socket take. */
   readonly unsentBytes: number;
+  readonly traffic?: StoreTraffic | undefined;
   /** Called when a reply was refused because it exceeds the client's output limit. */
   onReplyTooLarge(): void;
   noteWrite(partition: number): void;

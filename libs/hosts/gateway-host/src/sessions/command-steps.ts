@@ -1,3 +1,5 @@
+import type { StoreTraffic } from '../context/store-traffic.js';
+
 /**
  * The timing of a command that sends its operations one after another, as SCAN does. Each step has its own start and
  * deadline, so a node is charged only with the time of its own steps.
@@ -5,6 +7,8 @@
 export class CommandSteps {
   /** The steps that a storage node has replied to. */
   answered = 0;
+  /** The counters of the client, once a step has been answered. */
+  traffic: StoreTraffic | undefined = undefined;
   /** The longest of the steps that were slow by themselves. The node is empty if there was none. */
   slowestNodeId = '';
   slowestMs = 0;

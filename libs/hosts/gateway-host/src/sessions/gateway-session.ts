@@ -2,6 +2,7 @@ import type { ClientBuffers, ClientSession, ClientWait } from '#libs/commands';
 import type { BufferPool } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput } from '#libs/protocol/resp';
+import type { CountedClient, StoreTraffic } from '../context/store-traffic.js';
 import { ClientFlow, type FlowClient } from './client-flow.js';
 import { ClientOutput } from './client-output.js';
 import { ClientState } from './client-state.js';
@@ -28,7 +29,7 @@ export interface SessionEvents {
  * One client connection: its state, input and output, and the order of its replies. Replies are sent in
  * command order, regardless of the order in which they arrive. A position is a command's index in that order.
  */
-export class GatewaySession extends ClientState implements ClientSession, RunSink, FlowClient {
+export class GatewaySession extends ClientState implements ClientSession, RunSink, FlowClient, CountedClient {
   readonly input: ConnectionInput;
   /** The input that follows {@link input}. It is empty unless the session is stalled. */
   readonly unread = new UnreadInput();
@@ -45,6 +46,10 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   /** True once the socket has closed. Until the session is closed too, its replies are dropped. */
   isAbandoned = false;
   isDirty = false;
+  isListed = false;
+  traffic: StoreTraffic | undefined = undefined;
+  trafficStoreId = 0;
+  trafficLogin: object | undefined = undefined;
 
   private nextPosition = 0;
   private headPosition = 0;

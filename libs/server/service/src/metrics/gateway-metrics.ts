@@ -9,8 +9,10 @@ export function addGatewayMetrics(registry: MetricsRegistry, host: GatewayHost, 
   const labelName = 'operation';
   const labelValues = Array.from({ length: commands.maxId + 1 }, (_, id) => operationName(commands, id));
   const perCommand = { labelName, labelValues };
-  registry.counterFromArray({ ...METRICS.requests, ...perCommand, read: () => statistics.requests });
-  registry.counterFromArray({ ...METRICS.requestErrors, ...perCommand, read: () => statistics.errors });
+  const perStore = { ...perCommand, groupName: 'store' };
+  const { traffic } = statistics;
+  registry.counterFromArray({ ...METRICS.requests, ...perStore, read: () => traffic.totals('requests') });
+  registry.counterFromArray({ ...METRICS.requestErrors, ...perStore, read: () => traffic.totals('errors') });
   registry.histogramFromArrays({
     ...METRICS.requestDuration,
     ...perCommand,
@@ -20,7 +22,7 @@ export function addGatewayMetrics(registry: MetricsRegistry, host: GatewayHost, 
   });
   registry.plainCounter(METRICS.requestTimeouts, () => statistics.timeouts);
   registry.plainCounter(METRICS.directOperations, () => statistics.localCalls);
-  registry.plainGauge(METRICS.connections, () => statistics.connectionsOpen);
+  registry.gaugeBy(METRICS.connections, 'store', () => Object.fromEntries(traffic.connections()));
   registry.counterBy(METRICS.hotReads, 'outcome', () => ({
     answered: statistics.hotReads,
     forwarded: statistics.leasableReads - statistics.hotReads,

@@ -73,7 +73,7 @@ export class MemorySection {
       ['mem_aof_buffer', figureOf(nodes, 'pendingLogBytes')],
       ['active_defrag_running', Number(figureOf(nodes, 'compactingStores') > 0)],
       ['lazyfree_pending_objects', figureOf(nodes, 'releasedTrees')],
-      ...(ownStore === undefined ? totalRows(nodes, stores) : []),
+      ...totalRows(nodes, stores),
     ];
   }
 }

@@ -3,7 +3,7 @@ const MAX_SAMPLES = 5;
 
 /** The growth of a counter per second, averaged over the last 1.6 to 2 seconds. */
 export class RecentRate {
-  private samples: { readonly atMs: number; readonly total: number }[] = [];
+  private readonly samples: { readonly atMs: number; readonly total: number }[] = [];
 
   constructor(private readonly read: () => number) {}
 
@@ -19,10 +19,5 @@ export class RecentRate {
     const oldest = this.samples.at(0);
     if (oldest === undefined) return 0;
     return (1000 * (this.read() - oldest.total)) / Math.max(SAMPLE_MS, nowMs - oldest.atMs);
-  }
-
-  /** Call this after the statistics were reset. */
-  reset(): void {
-    this.samples = [];
   }
 }

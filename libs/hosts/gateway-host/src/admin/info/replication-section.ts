@@ -15,7 +15,11 @@ const NO_BACKLOG: Rows = [
  * INFO replication. By default every gateway is a master, because it accepts writes, and health checks of plain clients
  * take any other role for a read-only server. The offset counts the event records of all partitions.
  */
-export function replicationSection(nodes: readonly MemberStats[], emulated: EmulatedRole | undefined): Rows {
+export function replicationSection(
+  nodes: readonly MemberStats[],
+  emulated: EmulatedRole | undefined,
+  isConfined: boolean,
+): Rows {
   const offset = sumOf(nodes, ({ details }) => details?.servedSequences ?? 0);
   if (emulated?.role === 'slave') {
     return [
@@ -36,7 +40,7 @@ export function replicationSection(nodes: readonly MemberStats[], emulated: Emul
   }
   const replicas = (emulated?.replicas ?? []).map(({ host, respPort }, i): Rows[number] => [
     `slave${i}`,
-    `ip=${host},port=${respPort},state=online,offset=${offset},lag=0`,
+    `ip=${host},port=${respPort},state=online,${isConfined ? '' : `offset=${offset},`}lag=0`,
   ]);
   return [
     ['role', 'master'],

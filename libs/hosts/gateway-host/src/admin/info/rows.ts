@@ -1,7 +1,16 @@
 import { DEFAULT_STORE_ID, type InfoFigures, type MemberStats } from '#libs/control/cluster';
+import type { StoreTraffic } from '../../context/store-traffic.js';
+import type { GatewaySession } from '../../sessions/gateway-session.js';
 
 /** The `field:value` lines of an INFO section. */
 export type Rows = readonly (readonly [field: string, value: string | number])[];
+
+/** What INFO describes to a confined user: its store, and this gateway's clients that are confined to it. */
+export interface OwnScope {
+  readonly storeId: number;
+  readonly traffic: StoreTraffic;
+  sessions(): readonly GatewaySession[];
+}
 
 export function sumOf<T>(items: readonly T[], pick: (item: T) => number): number {
   return items.reduce((total, item) => total + pick(item), 0);

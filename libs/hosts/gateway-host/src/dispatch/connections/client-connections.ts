@@ -94,9 +94,6 @@ export class ClientConnections implements ClientRegistry {
       if (becameLocked) this.parts.logger.log('WARN', 'GATEWAY', PORT_LOCKED);
       this.applyUsers(isFirst || becameLocked);
     }
-    const { errorRepliesByStore } = this.parts.statistics;
-    for (const id of errorRepliesByStore.keys())
-      if (!table.stores.some((store) => store.id === id)) errorRepliesByStore.delete(id);
     // A confined client never selects its store, so it follows the name when the store is created. The next store may
     // belong to others, so the client needs a login that is still valid.
     const ids = new Map(table.stores.map(({ name, id }) => [name, id]));
@@ -106,6 +103,9 @@ export class ClientConnections implements ClientRegistry {
       if (session.authenticated && !this.hasValidLogin(session)) this.dismiss(session);
       else session.storeId = id ?? session.storeId;
     }
+    const { traffic } = this.parts.statistics;
+    traffic.follow(table.stores);
+    for (const session of this.open.values()) traffic.assign(session);
   }
 
   /** A session of an HTTP request has a user, but not its credentials. */
@@ -159,6 +159,8 @@ export class ClientConnections implements ClientRegistry {
     this.open.set(session.id, session);
     statistics.connectionsOpened++;
     statistics.connectionsOpen++;
+    session.isListed = true;
+    statistics.traffic.assign(session);
     return session;
   }
 
@@ -194,12 +196,16 @@ export class ClientConnections implements ClientRegistry {
       this.parts.onListenerGone(session);
     if (session.transaction !== undefined || session.watches !== undefined) this.parts.onTransactionLeft(session);
     this.stalled.delete(session);
-    if (this.open.delete(session.id)) this.parts.statistics.connectionsOpen--;
+    if (!this.open.delete(session.id)) return;
+    this.parts.statistics.connectionsOpen--;
+    this.parts.statistics.traffic.of(session).connectionsOpen--;
+    session.isListed = false;
   }
 
   receive(session: GatewaySession, chunk: Uint8Array): void {
     if (!this.acceptsInput(session)) return;
     this.parts.statistics.bytesIn += chunk.length;
+    this.parts.statistics.traffic.of(session).bytesIn += chunk.length;
     session.receivedBytes += chunk.length;
     session.output.mayWait = session.unanswered === 0 && session.output.length === 0;
     if (session.schedule.isStalled || this.stallIfNeeded(session)) return this.keepForLater(session, chunk);
@@ -351,6 +357,7 @@ export class ClientConnections implements ClientRegistry {
         // A reply to an internal caller can reset the statistics, so the total is read after the flush.
         const bytes = session.flush();
         this.parts.statistics.bytesOut += bytes;
+        this.parts.statistics.traffic.of(session).bytesOut += bytes;
       }
       if ((this.overflowed.size > 0 && this.overflowed.delete(session)) || this.exceedsLimit(session))
         this.closeSlow(session);

@@ -72,9 +72,9 @@ export class LocalCommands {
       });
   }
 
-  private end({ command, trace, logged }: LocalCall, timed: LocalCommand | undefined): void {
+  private end({ session, command, trace, logged }: LocalCall, timed: LocalCommand | undefined): void {
     const { reply, completions, diagnostics, clock } = this.parts;
-    if (reply.length > 0 && reply.buffer[0] === MINUS) completions.countError(command.id);
+    if (reply.length > 0 && reply.buffer[0] === MINUS) completions.countError(command.id, session.traffic);
     const span = trace?.context;
     logged?.onReply(reply.written(), span);
     if (timed === undefined && trace === undefined) return;

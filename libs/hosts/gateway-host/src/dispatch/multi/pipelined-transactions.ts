@@ -46,7 +46,7 @@ export class PipelinedTransactions {
     if (diagnostics.slow.isTimed(multi)) return false;
     this.maxOwed = Math.min(MAX_ACKNOWLEDGEMENTS, router.options.maxPipelinedCommands - session.unanswered - 1);
     if (this.maxOwed < 1) return false;
-    statistics.localTimes.add(multi.id);
+    statistics.localTimes.add(multi.id, statistics.traffic.of(session));
     diagnostics.countCall(session, multi, scanner);
     transactions.begin(session);
     this.session = session;

@@ -85,12 +85,12 @@ export class JobEnding {
     const { completions } = this.parts.router;
     const { command, startedMs } = origin;
     if (target !== 'across') statistics.transactions.observe(kind, 'local', outcome, nowMs - startedMs);
-    if (error !== undefined) completions.countError(command.id);
+    if (error !== undefined) completions.countError(command.id, origin.session.traffic);
     if (origin.isCounted === true) return;
     statistics.observeLatency(command.id, nowMs - startedMs);
     // The steps of a commit across partitions have other sinks, and may serve several jobs.
     const owner = target === 'across' ? undefined : job;
-    statistics.observeCall(command.id, owner, startedMs, nowMs);
+    statistics.observeCall(command.id, owner, startedMs, nowMs, origin.session.traffic);
     completions.begin(nowMs);
     // The slow log does not share the time of a timeout.
     if (error === 'TIMEOUT' || !completions.takesTransaction(origin, owner))
