@@ -23,10 +23,10 @@ export class GatewayDiagnostics implements Diagnostics {
   private readonly events: LatencyEvents;
   private readonly latencies: CommandLatencies;
   readonly hot: HotKeys;
-  private readonly requests: GatewayStatistics['requests'];
+  private readonly statistics: GatewayStatistics;
 
   constructor(private readonly parts: PlacementAdvisorParts) {
-    this.requests = parts.statistics.requests;
+    this.statistics = parts.statistics;
     this.log = new SlowLog(parts);
     this.events = new LatencyEvents(parts);
     this.slow = new SlowRequests({ ...parts, log: this.log, events: this.events });
@@ -51,7 +51,7 @@ export class GatewayDiagnostics implements Diagnostics {
    * is refused, only wraps another, or is shown at another time.
    */
   countCall(session: GatewaySession, command: CommandRow, request?: Request): void {
-    this.requests[command.id]++;
+    this.statistics.countRequest(session, command.id);
     if (request !== undefined && this.wantsRequest()) this.show(session, command, request, false);
   }
 

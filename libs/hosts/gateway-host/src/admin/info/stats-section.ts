@@ -93,6 +93,7 @@ export class StatsSection {
       ['acl_access_denied_cmd', users.log.countOf('command')],
       ['acl_access_denied_key', users.log.countOf('key')],
       ['acl_access_denied_channel', users.log.countOf('channel')],
+      ['acl_access_denied_db', users.log.countOf('database')],
       ['hot_reads', statistics.hotReads],
       ['hot_read_candidates', statistics.leasableReads],
       ['hot_read_ratio', ratio(statistics.hotReads, statistics.leasableReads)],

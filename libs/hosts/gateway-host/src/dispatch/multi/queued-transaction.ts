@@ -373,7 +373,7 @@ export class QueuedTransaction implements Submission {
     assert(length > 0, 'a committed transaction has one reply for each item');
     this.audit(this.next - 1, errorWord(itemReplies, at, length));
     if (itemReplies[at] === MINUS) {
-      this.parts.completions.countError(id);
+      this.parts.completions.countError(id, this.session.traffic);
       this.parts.statistics.countErrorReply(this.session, itemReplies, at, length);
     } else if (listsKeys !== undefined && !isListingFinal(listsKeys, permissions, store, this.itemDatabase)) {
       const reply = itemReplies.subarray(at, at + length);
@@ -407,7 +407,7 @@ export class QueuedTransaction implements Submission {
   }
 
   private addError({ id }: Command, text: string): void {
-    this.parts.completions.countError(id);
+    this.parts.completions.countError(id, this.session.traffic);
     this.add(errorLine(text));
   }
 
@@ -460,7 +460,7 @@ export class QueuedTransaction implements Submission {
   }
 
   private fail(text: string): void {
-    this.parts.completions.countError(this.origin.command.id);
+    this.parts.completions.countError(this.origin.command.id, this.session.traffic);
     this.endWatches();
     this.finish(errorLine(text));
   }

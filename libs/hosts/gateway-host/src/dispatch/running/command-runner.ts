@@ -332,7 +332,7 @@ export class CommandRunner {
 
   private refuseCounted(session: GatewaySession, text: string, command: Command | undefined): void {
     const { statistics, transactions } = this.parts;
-    if (command !== undefined) statistics.rejected[command.id]++;
+    if (command !== undefined) statistics.countRejection(session, command.id);
     if (command === exec) transactions.discard(session);
     else if (session.transaction !== undefined) transactions.abort(session, session.transaction);
     this.answerError(session, command === exec ? execAbortText(text) : text, command);
@@ -340,14 +340,14 @@ export class CommandRunner {
 
   private answerError(session: GatewaySession, text: string, command: Command | undefined): void {
     const line = errorLine(text);
-    if (command !== undefined) this.parts.completions.countError(command.id);
+    if (command !== undefined) this.parts.completions.countError(command.id, session.traffic);
     this.parts.tracer.logLocal(session, command)?.onReply(line);
     session.answer(line, line.length);
   }
 
   /** As {@link answerError}, for a command that has its place in the order of replies. */
   private fail(call: BlockingRequest | SubmittedRequest, text: string): void {
-    this.parts.completions.countError(call.command.id);
+    this.parts.completions.countError(call.command.id, call.session.traffic);
     replyError(call, text);
   }
 
@@ -356,7 +356,7 @@ export class CommandRunner {
     const modeBefore = session.replyMode;
     const order = this.plan.order as CommandOrder;
     diagnostics.countCall(session, command, request);
-    statistics.localTimes.add(command.id);
+    statistics.localTimes.add(command.id, statistics.traffic.of(session));
     try {
       const trace = tracer.enterLocal(session, command, turnMs);
       const logged = tracer.logLocal(session, command, trace);
@@ -422,7 +422,7 @@ export class CommandRunner {
     const position = session.takePosition();
     session.schedule.uses?.record(position, undefined);
     session.pacing.countLocalReply(length);
-    statistics.localTimes.add(command.id);
+    statistics.localTimes.add(command.id, statistics.traffic.of(session));
     statistics.observeLatency(command.id, 0);
     tracer.follow(session, session, command, turnMs, true).onReply(position, buffer, offset, length);
     return true;
