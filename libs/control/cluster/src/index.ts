@@ -348,5 +348,6 @@ export {
 } from './stores/gathered-prefixes.js';
 export type { GatheredPrefix } from './table/cluster-table.js';
 export { DATABASES_PATH, databasesOf } from './table/databases.js';
+export { hasNamedStores, limitingStore, STORE_SHARE } from './table/store-shares.js';
 export { DROPPED_STORE_PATTERN, ErasedKeys, ERASURE_DELAY_MS, lastMarkerMs } from './stores/erased-keys.js';
 export { allowsHotReads, hasSameStore } from './stores/hot-stores.js';

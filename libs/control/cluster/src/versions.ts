@@ -29,6 +29,8 @@ const FEATURES = {
   gatewayLogin: 10,
   /** The query `script-sent`, and the store in a `script-offer`. */
   scriptSenders: 10,
+  /** The error STORE_BUSY, after which a gateway repeats a transaction request. */
+  timeShares: 10,
   /** Cuckoo filters, count-min sketches, Top-K lists and t-digests, with their commands. */
   sketches: 10,
   /** Time series with their commands, the follow-ups in a draft's replies, and the reply status `spans`. */

@@ -175,6 +175,12 @@ export const ERRORS = {
     httpStatus: 503,
     retriable: true,
   },
+  STORE_BUSY: {
+    prefix: 'BUSY',
+    text: "the store's transactions have used their share of the storage node's time",
+    httpStatus: 503,
+    retriable: true,
+  },
   REPLY_OVER_LIMIT: {
     prefix: 'ERR',
     text: 'the reply exceeds limits.max_client_output_bytes',
@@ -190,6 +196,12 @@ export const ERRORS = {
   TRANSACTION_TOO_SLOW: {
     prefix: 'ERR',
     text: 'the transaction ran longer than transactions.max_run_ms; nothing was changed',
+    httpStatus: 400,
+    retriable: false,
+  },
+  SCRIPT_TOO_SLOW: {
+    prefix: 'ERR',
+    text: 'the script of a confined user ran longer than transactions.max_run_ms; nothing was changed',
     httpStatus: 400,
     retriable: false,
   },

@@ -18,13 +18,18 @@ export interface ExecutionLimits {
   readonly luaMs: number;
   /** Across partitions: the time until the commit begins. */
   readonly acrossMs: number;
+  /** The limits for a confined user's scripts, if they are lower. */
+  readonly confined?: ExecutionLimits;
 }
+
+const CONFINED_RUN_MS = 1_000;
 
 const DEFAULT_LIMITS: ExecutionLimits = {
   runMs: 10_000,
   scriptsMs: Infinity,
   luaMs: Infinity,
   acrossMs: 30_000,
+  confined: { ...runLimits({ maxRunMs: CONFINED_RUN_MS }), acrossMs: 30_000 },
 };
 
 /** A `maxRunMs` of 0 selects the defaults. */
@@ -41,14 +46,21 @@ export function runLimits(settings: { readonly maxRunMs: number; readonly lockWa
 
 /** The deadline of one run at a time. */
 export class ExecutionDeadline {
+  private beganMs = 0;
   private atMs = 0;
   private overtimeMs = 0;
 
   constructor(private readonly clock: Clock) {}
 
   begin(runMs: number, nowMs = this.clock.monotonicMs()): void {
+    this.beganMs = nowMs;
     this.atMs = nowMs + runMs;
     this.overtimeMs = OVERTIME_SHARE * runMs;
+  }
+
+  /** Gives the current run less time, from its beginning. */
+  shorten(runMs: number): void {
+    this.begin(runMs, this.beganMs);
   }
 
   isExceeded(nowMs = this.clock.monotonicMs()): boolean {

@@ -30,3 +30,4 @@ export {
   ScriptRunner,
   type ScriptRunnerParts,
 } from './script-runner.js';
+export { TimeShares } from './time-shares.js';

@@ -23,6 +23,7 @@ import {
   withoutHiddenKeys,
   wrongArityText,
 } from '#libs/commands';
+import { type ClusterTable, databasesOf, limitingStore } from '#libs/control/cluster';
 import { BOUNDS, utf8Text } from '#libs/foundation/kernel';
 import type {
   Logger,
@@ -69,6 +70,8 @@ export interface ScriptEnvironment {
   afterCommit(command: Uint8Array): void;
   /** Called about once per millisecond of the script's work. Returning false abandons the run. */
   mayContinue(): boolean;
+  /** Called before the run if its user is confined to one of several stores. */
+  onConfinedUser(): void;
 }
 
 /** The state of the runtime and of the runner at a call that the environment has not answered. */
@@ -96,8 +99,7 @@ export interface ScriptRunnerParts {
   readonly logger: Logger;
   readonly work?: LongWork | undefined;
   readonly gateway?: GatewayAnswers | undefined;
-  /** Returns the number of databases in each store. */
-  databases(): number;
+  table(): ClusterTable | undefined;
   /** Returns the number of subscriptions that a message to the channel would reach now. */
   receivers?(kind: 'channels' | 'shardChannels', channel: Uint8Array, environment: ScriptEnvironment): number;
 }
@@ -194,6 +196,9 @@ export class ScriptRunner implements ScriptHost {
     this.environment = environment;
     this.ownSource = item.source;
     this.rights = rights === undefined ? undefined : this.rightsDecoder.decode(rights);
+    const ownStore = this.rights?.permissions?.ownStore;
+    if (ownStore !== undefined && limitingStore(ownStore, this.parts.table()) !== undefined)
+      environment.onConfinedUser();
     const from = resumption?.from;
     this.database = from?.database ?? item.database;
     this.mayWrite = mayWrite(item);
@@ -407,7 +412,7 @@ export class ScriptRunner implements ScriptHost {
     const leavesStore = this.decoder.usesNamedStore && ownStore === undefined;
     if (namesStore || leavesStore) return this.error(ONE_STORE);
     if (this.request.count > 2) return this.error(WRONG_ARITY);
-    const database = databaseArgument(this.request, 1, this.parts.databases());
+    const database = databaseArgument(this.request, 1, databasesOf(this.parts.table()));
     if (isDatabaseError(database)) return this.error(DATABASE_ERRORS[database]);
     this.database = database;
     return REPLIES.ok;

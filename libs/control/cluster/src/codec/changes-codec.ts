@@ -213,9 +213,9 @@ function toChange({ change }: ChangeMessage): ClusterChange {
       return { type: 'LoadLibraries', libraries: libraries.map(toLibrary), policy, maxBytes };
     }
     case 'changeIndex': {
-      const { storeId, name, words, maxBytes } = change.value;
+      const { storeId, name, words, maxBytes, isConfined } = change.value;
       const action = toChoice(INDEX_ACTIONS, change.value.action, 'action on an index');
-      return { type: 'ChangeIndex', storeId, action, name, words, maxBytes };
+      return { type: 'ChangeIndex', storeId, action, name, words, maxBytes, ...(isConfined && { isConfined }) };
     }
     case 'relocate': {
       const { storeId, relocation, atMs } = change.value;

@@ -74,6 +74,8 @@ export interface ChangeIndex extends IndexEdit {
   readonly storeId: number;
   /** As in {@link LoadLibraries}. */
   readonly maxBytes: number;
+  /** True if a confined user asks, who may use only the store's share of the limits. */
+  readonly isConfined?: boolean;
 }
 
 export type ScriptChange =

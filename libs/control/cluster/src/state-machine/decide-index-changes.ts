@@ -14,6 +14,7 @@ import {
   UNKNOWN_INDEX,
 } from '../stores/store-indexes.js';
 import type { ClusterTable, TableStore } from '../table/cluster-table.js';
+import { hasNamedStores, STORE_SHARE } from '../table/store-shares.js';
 import type { Refusal } from './cluster-command.js';
 import type { ClusterEvent } from './cluster-event.js';
 import { refusedAs as refused } from './decide-parts.js';
@@ -33,7 +34,7 @@ export function decideIndexChange(
   const store: TableStore = indexes.length === 0 ? bare : { ...bare, indexes };
   const grows = indexesBytes([store]) > indexesBytes([{ indexes: before }]);
   const refusalOf = (next: TableStore): Refusal | undefined =>
-    grows ? refusedSize(table, next, change.maxBytes) : undefined;
+    grows ? (refusedSize(table, next, change.maxBytes) ?? refusedShare(table, next, change)) : undefined;
   const flushedIndexes = flushedAfter(current, change, wallMs);
   // The names of flushed indexes are dropped if an index needs their space.
   const keepsNames = flushedIndexes.length > 0 && refusalOf({ ...store, flushedIndexes }) === undefined;
@@ -85,6 +86,17 @@ function changed(
     default:
       return assertNever(action);
   }
+}
+
+/** The share is fixed, so that a store's indexes can be created again whatever the other stores have. */
+function refusedShare(table: ClusterTable, store: TableStore, change: ChangeIndex): Refusal | undefined {
+  if (change.isConfined !== true || !hasNamedStores(table)) return undefined;
+  const maxIndexes = STORE_SHARE * CLUSTER_LIMITS.maxIndexes;
+  if (change.action === 'create' && (store.indexes?.length ?? 0) > maxIndexes)
+    return refused('full', `a confined user's store can have at most ${maxIndexes} indexes`);
+  const maxBytes = Math.floor(STORE_SHARE * Math.min(change.maxBytes, libraryCapacityBytes(table.partitions.length)));
+  if (indexesBytes([store]) <= maxBytes) return undefined;
+  return refused('full', `the index definitions of a confined user's store can have at most ${maxBytes} bytes`);
 }
 
 function refusedSize(table: ClusterTable, store: TableStore, maxBytes: number): Refusal | undefined {

@@ -5,8 +5,8 @@ import { decideIndexChange } from './decide-index-changes.js';
 
 const INDEX = { name: 'i', aliases: [], definition: ['SCHEMA', 'a', 'TAG', 'b', 'TAG'] };
 
-function decide(edit: IndexEdit, indexes = [INDEX]): unknown {
-  const stores = [{ id: 0, ...storeFromPreset('general', { name: 'default' }), indexes }];
+function decide(edit: IndexEdit, indexes = [INDEX], name = 'default'): unknown {
+  const stores = [{ id: 0, ...storeFromPreset('general', { name }), indexes }];
   const table = { stores, partitions: [] } as unknown as ClusterTable;
   return decideIndexChange(table, 'request', { type: 'ChangeIndex', storeId: 0, maxBytes: 100_000, ...edit });
 }
@@ -21,6 +21,14 @@ it('allows 1024 indexes', () => {
   const indexes = Array.from({ length: 1024 }, (_, i) => ({ ...INDEX, name: `i${i}` }));
   expect(decide(edit, indexes.slice(1))).toMatchObject({ type: 'StoreAltered' });
   expect(decide(edit, indexes)).toMatchObject({ ok: false, reason: 'there can be at most 1024 indexes' });
+});
+
+it('allows a confined user a quarter of them, unless there is only the store default', () => {
+  const edit = { action: 'create', name: 'j', words: INDEX.definition, isConfined: true } as const;
+  const indexes = Array.from({ length: 256 }, (_, i) => ({ ...INDEX, name: `i${i}` }));
+  expect(decide(edit, indexes.slice(1), 'team')).toMatchObject({ type: 'StoreAltered' });
+  expect(decide(edit, indexes, 'team')).toMatchObject({ ok: false, reason: expect.stringMatching(/256 indexes/) });
+  expect(decide(edit, indexes)).toMatchObject({ type: 'StoreAltered' });
 });
 
 it('refuses changes that a gateway has based on an older table', () => {

@@ -13,12 +13,11 @@ import {
   SPANS,
   startAsync,
 } from '#libs/foundation/ports';
-import { isReachable } from '#libs/control/cluster';
+import { isReachable, limitingStore } from '#libs/control/cluster';
 import { channelKindOf } from '#libs/hosts/script-host';
 import {
   channelPrefixLength,
   channelPrefixOf,
-  GlobSet,
   isPrivateChannel,
   matchingPatterns,
   RequestScanner,
@@ -55,7 +54,7 @@ import { PublicationAssemblies } from './publication-assemblies.js';
 import { FRAME_OVERHEAD_BYTES, PublicationSender } from './publication-sender.js';
 import { SubscriberAnnouncer } from './subscriber-announcer.js';
 import { SubscriberView } from './subscriber-view.js';
-import { subscriptionRefusal } from './subscription-limits.js';
+import { Subscribed, subscriptionRefusal } from './subscription-limits.js';
 import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
 
 export interface PubSubParts extends GatewayBase {
@@ -86,7 +85,10 @@ export class PubSub {
   delivered = 0;
   /** By node, the version of the last table in which it was down. What it has sent under that table or an earlier one is stale. */
   private readonly downUntil = new Map<string, number>();
-  private readonly globs = new GlobSet();
+  private readonly subscribed = new Subscribed(this.listeners.patterns);
+  private readonly globs = this.subscribed.globs;
+  /** By store, for as long as its confined users have subscriptions. */
+  private readonly shares = new Map<string, Subscribed>();
   /** The subscribers whose patterns were skipped in this turn. They are closed at its end, when none is running a command. */
   private readonly skipped: GatewaySession[] = [];
   private readonly moved = new MovedChannels(this.listeners.shardChannels, (session, channel) =>
@@ -101,7 +103,6 @@ export class PubSub {
   private readonly scanner = new RequestScanner();
   private readonly writer = new MessageWriter();
   private readonly maxFrameBytes: number;
-  private subscriptionBytes = 0;
   private privateSubscriptions = 0;
   private incarnation: number | undefined;
 
@@ -153,23 +154,42 @@ export class PubSub {
   }
 
   refusal(session: GatewaySession, kind: SubscriptionKind, names: readonly string[]): string | undefined {
-    const { listeners, globs, subscriptionBytes } = this;
-    return subscriptionRefusal({ listeners, globs, subscriptionBytes }, session, kind, names);
+    const store = session.subscriptions === undefined ? this.limitingStoreOf(session) : session.subscriptions.store;
+    const own = store === undefined ? undefined : (this.shares.get(store) ?? new Subscribed());
+    return subscriptionRefusal({ all: this.subscribed, own }, session, kind, names);
+  }
+
+  private limitingStoreOf({ ownStore }: GatewaySession): string | undefined {
+    return limitingStore(ownStore, this.parts.routing()?.table);
+  }
+
+  private countInShare(
+    session: GatewaySession,
+    store: string,
+    kind: SubscriptionKind,
+    name: string,
+    change: 1 | -1,
+  ): void {
+    const share = this.shares.get(store) ?? new Subscribed();
+    share.count(name, change, kind === 'patterns' && share.patterns[change > 0 ? 'add' : 'remove'](name, session));
+    if (share.bytes > 0) this.shares.set(store, share);
+    else this.shares.delete(store);
   }
 
   subscribe(session: GatewaySession, kind: SubscriptionKind, name: string): void {
     const subscriptions = (session.subscriptions ??= new SessionSubscriptions(
       session.permissions?.channelPrefix ?? '',
+      this.limitingStoreOf(session),
     ));
     if (subscriptions[kind].has(name)) return;
     subscriptions[kind].add(name);
     const internal = subscriptions.prefix + name;
-    this.subscriptionBytes += internal.length + BOUNDS.subscriptionOverheadBytes;
+    if (subscriptions.store !== undefined) this.countInShare(session, subscriptions.store, kind, internal, 1);
     if (subscriptions.prefix !== '') this.privateSubscriptions++;
     const isFirst = this.listeners[kind].add(internal, session);
+    this.subscribed.count(internal, 1, isFirst && kind === 'patterns');
     this.announcer.onChange(kind, internal);
     if (!isFirst) return;
-    if (kind === 'patterns') this.globs.add(internal);
     for (const subject of subjectsFor(kind, name, this.parts.subjects)) this.interest.add(subject);
   }
 
@@ -178,12 +198,12 @@ export class PubSub {
     if (subscriptions === undefined || !subscriptions[kind].delete(name)) return;
     if (subscriptions.count === 0) session.subscriptions = undefined;
     const internal = subscriptions.prefix + name;
-    this.subscriptionBytes -= internal.length + BOUNDS.subscriptionOverheadBytes;
+    if (subscriptions.store !== undefined) this.countInShare(session, subscriptions.store, kind, internal, -1);
     if (subscriptions.prefix !== '') this.privateSubscriptions--;
     const isLast = this.listeners[kind].remove(internal, session);
+    this.subscribed.count(internal, -1, isLast && kind === 'patterns');
     this.announcer.onChange(kind, internal);
     if (!isLast) return;
-    if (kind === 'patterns') this.globs.delete(internal);
     for (const subject of subjectsFor(kind, name, this.parts.subjects)) this.interest.remove(subject);
   }
 

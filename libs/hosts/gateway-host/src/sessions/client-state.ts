@@ -73,6 +73,8 @@ export class ClientState {
   transaction: SessionTransaction | undefined = undefined;
   /** Undefined while the client watches no keys. */
   watches: SessionWatches | undefined = undefined;
+  /** Counts the queue and the watches of a confined user, together with those of the store's other clients. */
+  transactionShare: { heldBytes: number } | undefined = undefined;
   /** Undefined unless the client has enabled CLIENT TRACKING. */
   tracking: SessionTracking | undefined = undefined;
   /** The partitions that the client has written to, for WAIT. Undefined until its first write. */

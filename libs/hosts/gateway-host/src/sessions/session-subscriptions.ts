@@ -16,8 +16,11 @@ export class SessionSubscriptions implements Subscriptions {
   readonly patterns = new Set<string>();
   readonly shardChannels = new Set<string>();
 
-  /** `prefix` turns these names into the internal ones. */
-  constructor(readonly prefix: string) {}
+  /** `prefix` turns these names into the internal ones. They count against the share of `store`, if that is set. */
+  constructor(
+    readonly prefix: string,
+    readonly store: string | undefined,
+  ) {}
 
   get count(): number {
     return this.channels.size + this.patterns.size + this.shardChannels.size;

@@ -18,10 +18,11 @@ import {
   type StoreReport,
   storeSentResult,
 } from '#libs/commands';
-import { lastMarkerMs, type MemberStats } from '#libs/control/cluster';
+import { hasNamedStores, isUsed, lastMarkerMs, type MemberStats } from '#libs/control/cluster';
 import { BLANK_CHANGE_ID, type EventBatch, joinCommandRecords } from '#libs/data/events';
 import { assertNever, BOUNDS, DecodeError, type ErrorCode, errorText } from '#libs/foundation/kernel';
 import type { Clock, Digests, Logger } from '#libs/foundation/ports';
+import { TimeShares } from '#libs/hosts/script-host';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import {
   AGE_REQUESTS,
@@ -71,7 +72,7 @@ import {
   withError,
 } from '../transactions/interruption.js';
 import type { NodeTransactions } from '../transactions/node-transactions.js';
-import { TransactionPacer } from '../transactions/transaction-pacer.js';
+import { isRepeatedAfterPause, TransactionPacer } from '../transactions/transaction-pacer.js';
 import { TransactionExecution } from '../transactions/transaction-execution.js';
 import type { NodeRelocations } from '../relocation/node-relocations.js';
 import type { CostReports } from './cost-reports.js';
@@ -168,6 +169,7 @@ export class OperationExecutor implements StorageContext {
   private awaitedKeys = NO_NAMES;
   private awaited: AwaitedReplicas | undefined;
   private readonly pacer = new TransactionPacer();
+  private readonly shares = new TimeShares();
   private readonly executes = new ExecuteReader();
   private readonly site = new TransactionExecution(this);
   /** The end of the last transaction's record. A transaction that begins there shares the reading of the clock. */
@@ -449,7 +451,10 @@ export class OperationExecutor implements StorageContext {
       (admission.isClear(store) ? undefined : this.admit(call, row, store)) ??
       admission.revokeLeases(store, command, request);
     if (interruption !== undefined) return this.interrupt(interruption);
-    if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, call.partition);
+    if (store.frameOperations++ === 0) {
+      this.nodeStores.enterFrame(store, call.partition);
+      this.shares.enter(store.definition.id);
+    }
     this.request = request;
     keyspace.bind(store, request, database, call.partition, this.nowMs);
     if (asksAge) keyspace.scope.hasMetExpired = false;
@@ -577,10 +582,19 @@ export class OperationExecutor implements StorageContext {
     if (runsCommands && budget.mayDefer(call) && !budget.allows(call, TRANSACTION_REPLY_BYTES)) return 'deferred';
     const ticket = request.kind === 'execute' && call.flowId !== 0 ? request.ticket : undefined;
     if (ticket !== undefined && store.unloggedReplies.takeDeferral(ticket, true)) return 'deferred';
-    const { pacer } = this;
+    const { pacer, shares } = this;
     const startedMs = call.recordOffset === this.transactionEnd ? pacer.settledAtMs : this.clock.monotonicMs();
+    const isShared =
+      runsCommands && this.nodeStores.byId.size > 1 && hasNamedStores(this.keyspace.scope.ownership.applied);
+    if (isShared) shares.enter(store.definition.id);
+    const isOverShare = isShared && shares.pauseMs(startedMs) > 0;
+    const mustPause = runsCommands && (pacer.mustPause(startedMs) || isOverShare);
     // Only an operation of a flow can be deferred.
-    if (runsCommands && (pacer.mustPause(startedMs) || store.awaitsHistory) && call.flowId !== 0) return 'deferred';
+    if (runsCommands && (mustPause || store.awaitsHistory) && call.flowId !== 0) return 'deferred';
+    if (isShared && mustPause && isUsed('timeShares', this.featureLevel)) {
+      const pausedMs = isOverShare ? startedMs - shares.pausedAtMs : undefined;
+      if (isRepeatedAfterPause(request, this.clock.wallMs(), pausedMs)) return this.interrupt(withError('STORE_BUSY'));
+    }
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, partition);
     store.engine.expectPrefetched(call.prefetchedFrom, call.prefetchedTo);
     const { site } = this;
@@ -609,6 +623,7 @@ export class OperationExecutor implements StorageContext {
       this.isInScript = this.sendsResult = false;
       signer.changeId = signer.pair = undefined;
       if (runsCommands) pacer.onEnd(this.clock.monotonicMs());
+      if (isShared) shares.onEnd(pacer.settledAtMs);
       this.transactionEnd = runsCommands ? call.recordOffset + call.recordLength : NO_OFFSET;
     }
   }

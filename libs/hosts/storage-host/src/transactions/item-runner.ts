@@ -102,6 +102,8 @@ export class ItemRunner implements ScriptEnvironment {
   readonly commandsAfterCommit = new ByteWriter();
   private run!: ItemExecution;
   private readonly deadline: ExecutionDeadline;
+  /** True once a confined user's script has shortened the deadline. */
+  private isShortened = false;
   private items: readonly ReceivedItem[] = [];
   private repliesAt = 0;
   private maxBytes = 0;
@@ -142,6 +144,7 @@ export class ItemRunner implements ScriptEnvironment {
     const isShared = run.step !== undefined && sharesCommit(items);
     this.maxBytes = isShared ? Math.min(options.maxBytes, MAX_SHARED_BYTES) : options.maxBytes;
     this.deadline.begin(runLimits(options).runMs, run.startedMs);
+    this.isShortened = false;
     this.repliesAt = this.parts.reply.length;
     if (this.afterCommitBytes > 0) this.commandsAfterCommit.reset();
     const { leases } = run.store;
@@ -309,6 +312,13 @@ export class ItemRunner implements ScriptEnvironment {
   mayContinue(): boolean {
     this.interruption = this.checkTime();
     return this.interruption === undefined;
+  }
+
+  onConfinedUser(): void {
+    const { confined } = runLimits(this.parts.options);
+    if (confined === undefined || this.isShortened) return;
+    this.isShortened = true;
+    this.deadline.shorten(confined.runMs);
   }
 
   afterCommit(command: Uint8Array): void {
@@ -613,7 +623,7 @@ export class ItemRunner implements ScriptEnvironment {
 
   private checkTime(nowMs?: number): Interruption | undefined {
     return this.deadline.isExceeded(nowMs) && this.parts.workspace.isReversible
-      ? withError('TRANSACTION_TOO_SLOW')
+      ? withError(this.isShortened ? 'SCRIPT_TOO_SLOW' : 'TRANSACTION_TOO_SLOW')
       : undefined;
   }
 

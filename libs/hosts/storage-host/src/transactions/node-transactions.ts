@@ -1,5 +1,4 @@
 /** The entry point of transactions on a storage node: it handles their requests, and reports the locks that have ended. */
-import { databasesOf } from '#libs/control/cluster';
 import type { CommandTable } from '#libs/commands';
 import type { EventBatch } from '#libs/data/events';
 import { assertNever, DecodeError } from '#libs/foundation/kernel';
@@ -72,7 +71,7 @@ export class NodeTransactions {
       scripts: ports.scripts,
       work: ports.longWork,
       gateway: ports.gatewayAnswers,
-      databases: () => databasesOf(parts.table.ownership.applied),
+      table: () => parts.table.ownership.applied,
       commands,
       logger,
       receivers: (kind, channel, { gatewayId = '' }) =>

@@ -3,6 +3,7 @@
  * still delay heartbeats and lease renewals. The time of a transaction is a debt, which the time between transactions
  * repays. Above a threshold, the node defers further transactions until it has repaid all of it.
  */
+import type { ReceivedItem, TransactionRequest } from '#libs/protocol/wire';
 
 /** With a transaction of {@link MAX_CHARGE_MS} on top, this stays within a lease. */
 const MAX_DEBT_MS = 100;
@@ -10,6 +11,8 @@ const MAX_DEBT_MS = 100;
 const REPAYMENT_FACTOR = 4;
 /** A longer turn needs no longer pause to renew the leases. */
 const MAX_CHARGE_MS = 500;
+/** An older transaction across partitions is admitted, so that it does not fail for the default `transactions.lock_wait_ms`. */
+const MAX_REFUSED_AGE_MS = 3_000;
 
 export class TransactionPacer {
   /** The time of the last call. */
@@ -30,4 +33,20 @@ export class TransactionPacer {
     this.debtMs += Math.min(nowMs - this.settledAtMs, MAX_CHARGE_MS);
     this.settledAtMs = nowMs;
   }
+}
+
+/**
+ * Whether a request without a flow, which cannot be deferred, is refused during a pause. Its gateway then repeats it.
+ * `pausedMs` is set if the request's store is over its share, and says for how long. A transaction across partitions
+ * that began before then is admitted, or its own first steps could stop it at every attempt.
+ */
+export function isRepeatedAfterPause(
+  request: TransactionRequest<ReceivedItem>,
+  wallMs: number,
+  pausedMs: number | undefined,
+): boolean {
+  if (request.kind === 'execute') return request.items.some(({ kind }) => kind === 'script');
+  if (request.kind !== 'run' || request.step > 0 || pausedMs === undefined) return false;
+  const isPlain = request.items.every((item) => item.kind === 'command' && item.isPlain === true);
+  return !isPlain && wallMs - request.startedAtMs < Math.min(pausedMs, MAX_REFUSED_AGE_MS);
 }

@@ -8,6 +8,7 @@ import type { WatchItem } from '#libs/protocol/wire';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import { keyName } from '../stores/key-name.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import { FairMap } from './fair-map.js';
 
 /** A registration ends this long after its last WATCH, in case its gateway has died. */
 const WATCH_LIFETIME_MS = 3_600_000;
@@ -52,23 +53,26 @@ interface Arrival {
 
 export class WatchedKeys {
   /** By key name, in the order of the last WATCH. */
-  private readonly registrations = new Map<string, Registration>();
+  private readonly registrations: FairMap<Registration>;
   /** By id, the registrations whose keys have changed, until their clients end them. They have the same bounds. */
-  private readonly changed = new Map<string, Registration>();
+  private readonly changed: FairMap<Registration>;
   /** By registration id, the versions with which a relocation has copied watched keys to this node. */
-  private readonly arrivals = new Map<string, Arrival>();
+  private readonly arrivals: FairMap<Arrival>;
   /** The number of registrations in each partition. Events of other partitions are skipped without reading their keys. */
   private readonly counts = new Uint32Array(SLOT_COUNT);
   private readonly reader = new EventReader();
-  private weight = 0;
   private lastNumber = 0;
   /** The offset up to which the turn's events have been read. */
   private readTo = 0;
 
   constructor(
     private readonly events: EventBatch,
-    private readonly maxKeys: number,
-  ) {}
+    maxKeys: number,
+  ) {
+    this.registrations = new FairMap(maxKeys, weightOf, ({ partition }) => this.counts[partition]--);
+    this.changed = new FairMap(maxKeys);
+    this.arrivals = new FairMap(maxKeys);
+  }
 
   get size(): number {
     return this.registrations.size;
@@ -78,8 +82,7 @@ export class WatchedKeys {
   add({ key, ...place }: WatchedKey, exists: boolean, version: string, nowMs: number): string {
     this.readEvents();
     const name = keyName(place.storeId, place.database, key, 0, key.length);
-    const known = this.registrations.get(name);
-    this.remove(name);
+    const known = this.registrations.get(place.storeId, name);
     const registration =
       known?.epoch === place.epoch && hasStayed(known, place)
         ? known
@@ -87,10 +90,8 @@ export class WatchedKeys {
     registration.switches = place.switches;
     registration.clients++;
     registration.watchedAtMs = nowMs;
-    this.registrations.set(name, registration);
     this.counts[place.partition]++;
-    this.weight += weightOf(name);
-    if (this.weight > this.maxKeys) this.removeOldestWhile(() => this.weight > this.maxKeys && this.size > 1);
+    this.registrations.set(place.storeId, name, registration);
     return registration.id + VERSION_MARK + version;
   }
 
@@ -99,10 +100,10 @@ export class WatchedKeys {
     this.readEvents();
     const { storeId, database, key } = now;
     const id = idOf(token);
-    const changed = this.changed.get(id);
+    const changed = this.changed.get(storeId, id);
     // The old copy of a key that has moved is removed, which is no change.
     if (changed !== undefined) return hasStayed(changed, now) ? 'changed' : undefined;
-    const registration = this.registrations.get(keyName(storeId, database, key, 0, key.length));
+    const registration = this.registrations.get(storeId, keyName(storeId, database, key, 0, key.length));
     const isValid = registration?.id === id && registration.epoch === now.epoch && hasStayed(registration, now);
     return isValid ? 'unchanged' : undefined;
   }
@@ -110,7 +111,7 @@ export class WatchedKeys {
   /** Returns the key's version at the WATCH, or that of its copy if it has moved since. A token of feature level 9 has none. */
   versionOf({ storeId, partition }: WatchedKey, token: string): string {
     const id = idOf(token);
-    const arrival = this.arrivals.get(`${storeId} ${id}`);
+    const arrival = this.arrivals.get(storeId, id);
     return arrival?.partition === partition ? arrival.version : token.slice(id.length + 1);
   }
 
@@ -118,21 +119,25 @@ export class WatchedKeys {
   serialOf(now: WatchedKey): number {
     if (this.size === 0) return 0;
     this.readEvents();
-    const registration = this.registrations.get(keyName(now.storeId, now.database, now.key, 0, now.key.length));
+    const registration = this.registrations.get(
+      now.storeId,
+      keyName(now.storeId, now.database, now.key, 0, now.key.length),
+    );
     return registration?.epoch === now.epoch && hasStayed(registration, now) ? registration.serial : 0;
   }
 
   /** Notes the copy of a key that has a registration with this serial in its present home. */
   addArrival({ storeId, partition }: WatchedKey, serial: number, arrival: Arrival): void {
-    addBounded(this.arrivals, `${storeId} ${partition}.${serial}`, arrival, this.maxKeys);
+    this.arrivals.set(storeId, `${partition}.${serial}`, arrival);
   }
 
   /** Ends one client's interest in a key. */
   end(storeId: number, { database, key, token }: WatchItem): void {
     const name = keyName(storeId, database, key, 0, key.length);
     const id = idOf(token);
-    const registration = this.changed.get(id) ?? this.registrations.get(name);
-    if (registration?.id === id && --registration.clients === 0 && !this.changed.delete(id)) this.remove(name);
+    const registration = this.changed.get(storeId, id) ?? this.registrations.get(storeId, name);
+    if (registration?.id === id && --registration.clients === 0 && !this.changed.delete(storeId, id))
+      this.registrations.delete(storeId, name);
   }
 
   /** Call this just before the batch is reset. */
@@ -142,9 +147,10 @@ export class WatchedKeys {
   }
 
   expire(nowMs: number): void {
-    if (this.size > 0) this.removeOldestWhile(({ watchedAtMs }) => watchedAtMs + WATCH_LIFETIME_MS <= nowMs);
-    removeExpired(this.changed, nowMs);
-    removeExpired(this.arrivals, nowMs);
+    const isExpired = ({ watchedAtMs }: Registration | Arrival): boolean => watchedAtMs + WATCH_LIFETIME_MS <= nowMs;
+    this.registrations.deleteOldestWhile(isExpired);
+    this.changed.deleteOldestWhile(isExpired);
+    this.arrivals.deleteOldestWhile(isExpired);
   }
 
   /** Only one process leads a partition in an epoch. */
@@ -166,38 +172,23 @@ export class WatchedKeys {
       if (key === undefined) continue;
       const name = keyName(storeId, key.database, buffer, key.keyOffset, key.keyLength);
       // An event in another partition concerns a relocation's copy of the key.
-      if (this.registrations.get(name)?.partition === partition) this.noteChange(name);
+      if (this.registrations.get(storeId, name)?.partition === partition) this.noteChange(storeId, name);
     }
     if (cleared !== undefined) this.noteCleared(cleared);
   }
 
   private noteCleared(cleared: ReadonlySet<string>): void {
-    for (const [name, { storeId, partition, database, exists }] of this.registrations) {
+    for (const [name, { storeId, partition, database, exists }] of this.registrations.entries()) {
       const shard = `${storeId}/${partition}`;
       if (exists && (cleared.has(`${shard}/${database}`) || cleared.has(`${shard}/${ALL_DATABASES}`)))
-        this.noteChange(name);
+        this.noteChange(storeId, name);
     }
   }
 
-  private noteChange(name: string): void {
-    const registration = this.registrations.get(name) as Registration;
-    this.remove(name);
-    addBounded(this.changed, registration.id, registration, this.maxKeys);
-  }
-
-  private removeOldestWhile(isDue: (oldest: Registration) => boolean): void {
-    for (const [name, oldest] of this.registrations) {
-      if (!isDue(oldest)) return;
-      this.remove(name);
-    }
-  }
-
-  private remove(name: string): void {
-    const registration = this.registrations.get(name);
-    if (registration === undefined) return;
-    this.registrations.delete(name);
-    this.counts[registration.partition]--;
-    this.weight -= weightOf(name);
+  private noteChange(storeId: number, name: string): void {
+    const registration = this.registrations.get(storeId, name) as Registration;
+    this.registrations.delete(storeId, name);
+    this.changed.set(storeId, registration.id, registration);
   }
 }
 
@@ -215,18 +206,6 @@ export function watchedKey(
   const partition = store.partitionOf(key, 0, key.length);
   const { id: storeId, placement } = store.definition;
   return { storeId, partition, epoch: epochs[partition], switches: placement?.switches ?? 0, database, key };
-}
-
-function addBounded<Value>(map: Map<string, Value>, id: string, value: Value, maxSize: number): void {
-  map.set(id, value);
-  if (map.size > maxSize) map.delete(map.keys().next().value as string);
-}
-
-function removeExpired(map: Map<string, { readonly watchedAtMs: number }>, nowMs: number): void {
-  for (const [id, { watchedAtMs }] of map) {
-    if (watchedAtMs + WATCH_LIFETIME_MS > nowMs) return;
-    map.delete(id);
-  }
 }
 
 function idOf(token: string): string {

@@ -15,14 +15,14 @@ export class TransactionsConfig {
   maxBytes = 65 * MIB;
 
   @IntegerSetting({
-    doc: 'Keys that one client may watch, and that one storage node tracks for `WATCH`. Beyond it, the node drops its oldest key, and `EXEC` compares that key with its version at the `WATCH`.',
+    doc: 'Keys that one client may watch, and that one storage node tracks for `WATCH`. Beyond it, the node drops the oldest key of the store that has the most, and `EXEC` compares that key with its version at the `WATCH`.',
     min: 1,
     max: 10_000_000,
   })
   maxWatchedKeys = 100_000;
 
   @MillisecondsSetting({
-    doc: 'Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions.',
+    doc: 'Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions, but only 1 s for the script of a user who is confined to one of several stores.',
     min: 0,
     max: 60_000,
   })

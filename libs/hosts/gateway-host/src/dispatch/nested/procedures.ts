@@ -144,7 +144,10 @@ export class Procedures {
       ask: (words) => traced((done) => nested.add(DEFAULT_STORE_NAME, words, done, { isObserver: session.isObserver })),
       connect: () => this.connect(session, { ...place, actsFor: client }, trace),
       change: (...changes) => traced((done) => this.change(session, client(), changes, done)),
-      changeIndex: (edit) => traced((done) => this.changeIndex(place, client(), edit, done)),
+      changeIndex: (edit) =>
+        traced((done) =>
+          this.changeIndex(place, client(), { ...edit, isConfined: session.ownStore !== undefined }, done),
+        ),
       forgetHistory: (pattern, atMs) =>
         traced((done) => this.forgetHistory(place, client(), { database, pattern, atMs }, done)),
       warn: (message) => ports.logger.log('WARN', 'GATEWAY', message),
@@ -250,7 +253,7 @@ export class Procedures {
   private changeIndex(
     { storeId }: Place,
     requester: Requester,
-    edit: IndexEdit,
+    edit: IndexEdit & { readonly isConfined?: boolean },
     onOutcome: (outcome: ChangeOutcome) => void,
   ): void {
     this.parts.change(

@@ -131,6 +131,7 @@ export class Attempt {
     this.scripts = new ScriptReplay({
       runner,
       lua,
+      storeId,
       clock,
       limits,
       maxBytes,
@@ -242,7 +243,7 @@ export class Attempt {
   };
 
   /** The number of running transactions bounds these waits. */
-  private readonly awaitLua = (done: () => void): void => this.parts.lua.schedule(done);
+  private readonly awaitLua = (done: () => void): void => this.parts.lua.scheduleFor(this.plan.request.storeId, done);
 
   private readonly refusal = (): TransactionReply | undefined => {
     const { maxBytes } = this.parts.options.transactions;

@@ -1,4 +1,3 @@
-import { databasesOf } from '#libs/control/cluster';
 import { type GatewayAnswers, ScriptRunner } from '#libs/hosts/script-host';
 import type { GatewayBase } from '../../context/gateway-base.js';
 import type { CrossingSamples } from '../../diagnostics/advice/crossing-samples.js';
@@ -32,7 +31,7 @@ export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: Cr
       logger,
       work: ports.longWork,
       gateway: inputs.answers,
-      databases: () => databasesOf(inputs.member.routing?.table),
+      table: () => inputs.member.routing?.table,
       receivers: stableReceivers(inputs.pubsub),
     });
   return {

@@ -220,7 +220,7 @@ function isPlain({ items }: CrossPartitionRequest): boolean {
 
 function isOverload(failure: TransactionReply): boolean {
   const code = errorCodeOfReply(failure);
-  return code === 'BUSY' || code === 'NODE_BUSY';
+  return code === 'BUSY' || code === 'NODE_BUSY' || code === 'STORE_BUSY';
 }
 
 /** A `prepare` that may or may not be in the log has no effect without a decision. */

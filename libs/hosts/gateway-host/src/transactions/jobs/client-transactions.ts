@@ -8,6 +8,7 @@ import {
   queueRefusal,
   type Request,
 } from '#libs/commands';
+import { limitingStore, STORE_SHARE } from '#libs/control/cluster';
 import { BOUNDS, errorText, latin1Text } from '#libs/foundation/kernel';
 import { ReplyReader, type RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags, type TransactionReply, type WatchItem } from '#libs/protocol/wire';
@@ -23,6 +24,7 @@ import { type TransactionFields, TransactionSender } from '../requests/transacti
 const TOO_MANY_COMMANDS = 'ERR the transaction exceeds transactions.max_queued_commands; nothing was changed';
 const TOO_MANY_KEYS = 'ERR the watched keys exceed transactions.max_watched_keys or transactions.max_bytes';
 const GATEWAY_FULL = 'OOM the gateway has no memory for more queued commands or watched keys';
+const SHARE_FULL = "OOM the store's queued commands and watched keys have used its share of the gateway's memory";
 const TRACKING_FIRST = 'ERR CLIENT TRACKING and CLIENT CACHING apply only after EXEC: send them before MULTI';
 const TRACKING_COMMANDS = new Set(['client|tracking', 'client|caching']);
 const MAX_SPARE_QUEUES = 512;
@@ -38,6 +40,8 @@ export class ClientTransactions {
   private readonly sender: TransactionSender;
   /** The memory of all clients' queues and watches. */
   private heldBytes = 0;
+  /** By store id, which has 16 bits: the part of it that confined users have. */
+  private readonly shares = new Map<number, { heldBytes: number }>();
   private readonly spareQueues: SessionTransaction[] = [];
 
   constructor(
@@ -75,7 +79,8 @@ export class ClientTransactions {
     const { maxQueuedCommands, maxBytes } = this.router.options.transactions;
     if (transaction.count >= maxQueuedCommands) return TOO_MANY_COMMANDS;
     if (transaction.bytesLike(command) + commandLength > maxBytes) return errorText('TRANSACTION_TOO_LARGE');
-    if (!this.hasCapacity(session, commandLength + ENTRY_BYTES)) return GATEWAY_FULL;
+    const refusal = this.capacityRefusal(session, commandLength + ENTRY_BYTES, true);
+    if (refusal !== undefined) return refusal;
     transaction.add(session, command, request);
     transaction.changesTracking ||= command.route === 'gateway' && TRACKING_COMMANDS.has(command.name);
     this.recount(session, commandLength + ENTRY_BYTES);
@@ -94,6 +99,7 @@ export class ClientTransactions {
     const { transactionBytes } = session;
     session.transaction = session.watches = undefined;
     this.recount(session, -transactionBytes);
+    session.transactionShare = undefined;
   }
 
   /** Drops the queue, if there is one, and ends the watches. */
@@ -152,8 +158,9 @@ export class ClientTransactions {
       if (watches.names.has(name)) continue;
       if (watches.size >= maxWatchedKeys || watches.keyBytes + length > maxBytes) return TOO_MANY_KEYS;
       const addedBytes = 2 * (length + ENTRY_BYTES);
-      if (!this.hasCapacity(session, addedBytes)) return GATEWAY_FULL;
-      this.heldBytes += addedBytes;
+      const refusal = this.capacityRefusal(session, addedBytes, false);
+      if (refusal !== undefined) return refusal;
+      this.count(session, addedBytes);
       watches.names.add(name);
       watches.keyBytes += length;
       const partition = routing?.partitionOf(storeId, buffer, offsets[i], length) ?? 0;
@@ -190,14 +197,34 @@ export class ClientTransactions {
     }
   }
 
-  /** All clients share one client's output limit. A client that is alone is limited by the settings only. */
-  private hasCapacity(session: GatewaySession, addedBytes: number): boolean {
+  /**
+   * All clients share one client's output limit. A client that is alone is limited by the settings only. A store's
+   * confined users have a share of it, which only the queue of a client that is alone in its store may exceed.
+   */
+  private capacityRefusal(session: GatewaySession, addedBytes: number, isQueued: boolean): string | undefined {
     const { maxClientOutputBytes } = this.router.options;
-    return this.heldBytes + addedBytes <= maxClientOutputBytes || this.heldBytes === session.transactionBytes;
+    const share = session.transactionShare ?? this.joinShare(session);
+    const isOverShare = share !== undefined && share.heldBytes + addedBytes > STORE_SHARE * maxClientOutputBytes;
+    if (isOverShare && !(isQueued && share.heldBytes === session.transactionBytes)) return SHARE_FULL;
+    const fits = this.heldBytes + addedBytes <= maxClientOutputBytes || this.heldBytes === session.transactionBytes;
+    return fits ? undefined : GATEWAY_FULL;
+  }
+
+  private joinShare(session: GatewaySession): GatewaySession['transactionShare'] {
+    if (limitingStore(session.ownStore, this.router.routing?.table) === undefined) return undefined;
+    const share = this.shares.get(session.storeId) ?? { heldBytes: 0 };
+    this.shares.set(session.storeId, share);
+    share.heldBytes += session.transactionBytes;
+    return (session.transactionShare = share);
+  }
+
+  private count({ transactionShare }: GatewaySession, addedBytes: number): void {
+    this.heldBytes += addedBytes;
+    if (transactionShare !== undefined) transactionShare.heldBytes += addedBytes;
   }
 
   private recount(session: GatewaySession, addedBytes: number): void {
-    this.heldBytes += addedBytes;
+    this.count(session, addedBytes);
     if (session.transactionBytes - Math.min(addedBytes, 0) >= MIN_REPORTED_BYTES) this.budget.update(session);
   }
 }

@@ -7,19 +7,26 @@ import { errorCodeOfReply, isTransient, outcomeOf } from '../requests/outcomes.j
 import { plainItemOf } from './submission.js';
 import { errorReply } from '../requests/transaction-sender.js';
 
+/** A script that its node has refused for this long fails. */
+const MAX_PAUSED_MS = 60_000;
+
 export type Retry =
   /** The job may have run, and ends. */
   | { readonly kind: 'none'; readonly reply: TransactionReply }
   /** The job has changed nothing, and cannot run again. */
   | { readonly kind: 'refused'; readonly reply: TransactionReply }
   | { readonly kind: 'with-sources' }
+  /** The node has paused the store's transactions, and could not defer the job. */
+  | { readonly kind: 'after-pause' }
   | { readonly kind: 'at-first-key'; readonly partition: number }
   | { readonly kind: 'across' }
   /** As `across`, after a failure in an undeclared partition. No node has fenced the flow, so a later script can have run. */
   | { readonly kind: 'fall-back'; readonly hasOutgrownNode: boolean };
 
 /** The job's route must already know of a `spans`. */
-export function decideRetry(job: Job, reply: TransactionReply): Retry {
+export function decideRetry(job: Job, reply: TransactionReply, nowMs: number): Retry {
+  if (errorCodeOfReply(reply) === 'STORE_BUSY' && nowMs - job.submission.origin.startedMs < MAX_PAUSED_MS)
+    return { kind: 'after-pause' };
   if (reply.status === 'spans') return afterSpans(job, reply.firstPartition);
   if (reply.status === 'unknown-script') {
     if (!job.hasItems) return refused('TRY_AGAIN');

@@ -19,6 +19,7 @@ import type { JobParts } from './job-parts.js';
 import { levelFlagsOf } from './submission.js';
 
 const WRITER_BYTES = 4_096;
+const PAUSED_RETRY_MS = 50;
 const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
 
 export class JobRunner {
@@ -136,7 +137,7 @@ export class JobRunner {
 
   private onDecoded(job: Job, reply: TransactionReply): void {
     if (reply.status === 'spans') noteSpans(job);
-    const retry = decideRetry(job, reply);
+    const retry = decideRetry(job, reply, this.parts.clock.monotonicMs());
     switch (retry.kind) {
       case 'none':
         if (reply.hasChanges || reply.status === 'error') this.noteWrites(job);
@@ -146,6 +147,8 @@ export class JobRunner {
       case 'with-sources':
         job.withSources = withSources(job.submission.items);
         return this.runAgain(job, true);
+      case 'after-pause':
+        return this.startLater(job);
       case 'at-first-key':
         job.partition = retry.partition;
         job.target = 'first-key';
@@ -159,6 +162,16 @@ export class JobRunner {
       default:
         return assertNever(retry);
     }
+  }
+
+  /** Only a flow's task is sent without a flow, so the client's later commands wait meanwhile. */
+  private startLater(job: Job): void {
+    const { timers, turn, router } = this.parts;
+    timers.after(PAUSED_RETRY_MS, () => {
+      turn.open();
+      if (router.isSaturated) this.startLater(job);
+      else this.start(job);
+    });
   }
 
   private noteWrites({ submission: { footprint }, partition }: Job): void {

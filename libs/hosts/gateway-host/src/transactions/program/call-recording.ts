@@ -39,6 +39,7 @@ export interface CallRecordingParts {
   readonly guesser: ReplyGuesser;
   isBatchable(command: StorageCommand, request: Request, item: CommandItem): boolean;
   mayContinue(): boolean;
+  onConfinedUser(): void;
   hold(bytes: number): void;
 }
 
@@ -90,6 +91,10 @@ export class CallRecording implements ScriptEnvironment {
   /** Returns the position at which an exact run has just suspended. */
   positionOf(suspended: SuspendedScript): Position {
     return { suspended, calls: this.calls, previousId: this.previousId, publishedBytes: this.published.length };
+  }
+
+  onConfinedUser(): void {
+    this.parts.onConfinedUser();
   }
 
   /** Adds a call that the script has really made. The reply to a single call has been counted on its arrival. */

@@ -27,7 +27,8 @@ const DIVERGED = 'ERR the script made different calls when it was repeated; noth
 
 export interface ScriptReplayParts {
   readonly runner: Pick<ScriptRunner, 'run'> | undefined;
-  readonly lua: Pick<LuaBudget, 'isSpent' | 'measure'>;
+  readonly lua: Pick<LuaBudget, 'isSpent' | 'measure' | 'pauseMs' | 'charge'>;
+  readonly storeId: number;
   readonly clock: Clock;
   readonly limits: ExecutionLimits;
   readonly maxBytes: number;
@@ -75,6 +76,9 @@ export class ScriptReplay {
   /** The script that has begun and not ended, and the monotonic time of its beginning. */
   current: { readonly item: ScriptItem; readonly beganMs: number } | undefined;
   private readonly deadline: ExecutionDeadline;
+  private limits: ExecutionLimits;
+  /** True once a run has shown that the user is confined to one of several stores. */
+  private hasConfinedUser = false;
   private isInterrupted = false;
   /** The time of the finished scripts, in total and at most. */
   private finishedMs = 0;
@@ -82,16 +86,17 @@ export class ScriptReplay {
 
   constructor(private readonly parts: ScriptReplayParts) {
     this.deadline = new ExecutionDeadline(parts.clock);
+    this.limits = parts.limits;
   }
 
   /** The result's bytes are valid until the next script runs. */
   *run(item: ScriptItem, sender: Sender): Steps<ReplayResult> {
-    const { runner, lua } = this.parts;
+    const { runner, lua, storeId } = this.parts;
     if (runner === undefined) return stopped(NO_RUNTIME);
-    if (this.isOutOfTime) return stopped(errorText('TRANSACTION_TOO_SLOW'));
+    if (this.isOutOfTime) return this.tooSlow();
     const script = this.begin(item, runner, sender);
     for (;;) {
-      while (lua.isSpent) yield AWAIT_LUA;
+      while (lua.isSpent || lua.pauseMs(storeId) > 0) yield AWAIT_LUA;
       const end = this.runExactly(script);
       if (end !== undefined) return end;
       const [next] = script.recording.newCalls;
@@ -110,6 +115,7 @@ export class ScriptReplay {
       guesser,
       isBatchable: (command, request, call) => sender.isBatchable(command, request, call),
       mayContinue: () => !(this.isInterrupted ||= this.deadline.isExceeded() || !this.parts.mayContinue()),
+      onConfinedUser: () => this.onConfinedUser(),
       hold,
     });
     this.current = { item, beganMs: clock.monotonicMs() };
@@ -117,9 +123,19 @@ export class ScriptReplay {
     return { item, runner, sender, guesser, recording, ...progress };
   }
 
+  private onConfinedUser(): void {
+    this.hasConfinedUser = true;
+    this.limits = this.parts.limits.confined ?? this.limits;
+    this.deadline.shorten(this.limits.runMs);
+  }
+
+  private tooSlow(): ReplayResult {
+    return stopped(errorText(this.limits === this.parts.limits ? 'TRANSACTION_TOO_SLOW' : 'SCRIPT_TOO_SLOW'));
+  }
+
   /** As on a storage node, the scripts of a transaction share their time. One is exempt, as it may include a stall. */
   private get isOutOfTime(): boolean {
-    const { scriptsMs, luaMs } = this.parts.limits;
+    const { scriptsMs, luaMs } = this.limits;
     return this.isInterrupted || this.finishedMs - this.longestFinishedMs > scriptsMs || this.spentMs > luaMs;
   }
 
@@ -131,13 +147,13 @@ export class ScriptReplay {
     script.exactMs += this.spentMs - spentMs;
     if (script.hasBatch) this.endBatch(script);
     if (outcome === 'stopped') return { isStopped: true, reply: replyBytes(reply).slice(), afterCommit: NO_BYTES };
-    if (this.isInterrupted) return stopped(errorText('TRANSACTION_TOO_SLOW'));
+    if (this.isInterrupted) return this.tooSlow();
     if (recording.hasDiverged) return stopped(DIVERGED);
     if (recording.published.length > this.parts.maxBytes) return stopped(errorText('TRANSACTION_TOO_LARGE'));
     if (outcome !== 'abandoned') return this.finish(script, replyBytes(reply));
     script.latest = suspended === undefined ? script.kept : recording.positionOf(suspended);
     script.keepsSuspensions ||= suspended === undefined;
-    return this.isOutOfTime ? stopped(errorText('TRANSACTION_TOO_SLOW')) : undefined;
+    return this.isOutOfTime ? this.tooSlow() : undefined;
   }
 
   private finish({ recording, exactMs }: Script, reply: Uint8Array): ReplayResult {
@@ -159,17 +175,18 @@ export class ScriptReplay {
   }
 
   private runFromLatest(script: Script, isAhead: boolean): RunnerResult {
-    const { lua, clock, limits } = this.parts;
+    const { lua, clock, storeId } = this.parts;
     const { item, runner, recording, latest } = script;
     const keepsFrom = isAhead || script.keepsSuspensions || latest === script.kept;
     if (keepsFrom) recording.forgetBefore((script.kept = latest));
     recording.beginRun(latest, isAhead);
-    this.deadline.begin(limits.runMs);
+    this.deadline.begin(this.limits.runMs);
     const beganMs = clock.monotonicMs();
     const result = lua.measure(() =>
       runner.run(item, recording, { from: latest.suspended, keepsFrom, suspends: !isAhead }),
     );
     this.spentMs += clock.monotonicMs() - beganMs;
+    if (this.hasConfinedUser) lua.charge(storeId, beganMs);
     return result;
   }
 
