@@ -102,6 +102,20 @@ describe('an endless script', () => {
   });
 });
 
+it("delays a store's transaction across partitions until its pause has ended", () => {
+  const { cluster, ask, logIn } = teams('cluster');
+  const [a, b] = ['a', 'b'].map(logIn);
+  const incrs = names(16, (i) => `incr k${i}`);
+  a.call(['eval', ENDLESS, '1', 'k0']);
+  b.call(...incrs);
+  a.call(['eval', 'return 1', '1', 'k0']);
+  const late = logIn('a');
+  cluster.advance(10);
+  expect(ask(late, 'multi', ...incrs, 'exec')).not.toContain('*16');
+  cluster.advance(2_000);
+  expect(late.socket.take()).toContain(`*16\r\n${':1\r\n'.repeat(16)}`);
+});
+
 /** Makes the runtime need the source at the next run of each of these scripts. */
 function forgetOnce(shas: readonly string[]): void {
   const left = new Set(shas);
