@@ -469,6 +469,64 @@ describe('memory', () => {
   });
 });
 
+describe('doctor and top for a confined user', () => {
+  function teamRig(options?) {
+    const made = rig(options);
+    const { cluster, replies } = made;
+    Object.assign(cluster.store, { name: 'shop', replicas: 2, misses: 0, sets: 0, deletes: 0, evicted: 0 });
+    replies['HELLO'] = () => ['store', 'shop'];
+    replies['CLUSTER HEALTH'] = replies['CLUSTER INFO'];
+    // A request for anything else fails the test.
+    for (const name of ['INFO', 'MEMBERS', 'RING', 'LEADER']) delete replies[`CLUSTER ${name}`];
+    delete replies['HC.BACKUP ARCHIVE'];
+    return made;
+  }
+
+  it.each([
+    [{}, {}, 0, []],
+    [{ health: 'full' }, {}, 1, ['store-full']],
+    [{ consistency: 'one' }, {}, 0, ['store-at-one']],
+    [{ history_warning: 'the retention is short' }, {}, 1, ['history-retention-doubtful']],
+    [{}, { refused_stores: 'shop' }, 1, ['data-unavailable']],
+    [{}, { copies_possible: 1 }, 1, ['under-replicated']],
+    [{}, { copies_wanted: 5 }, 0, []],
+    [{}, { health: 'degraded' }, 0, ['cluster-degraded']],
+    [{ health: 'full' }, { busy_nodes: 's1=script' }, 0, ['node-busy']],
+  ])('judges a store with %j in a cluster with %j', async (store, info, exitCode, codes) => {
+    const { cluster, context, json } = teamRig({ isJson: true });
+    Object.assign(cluster.store, store);
+    Object.assign(cluster.info, info);
+    expect(await runDoctor(context)).toBe(exitCode);
+    expect(json().findings.map(({ code }) => code)).toEqual(codes);
+    for (const { code, action } of json().findings)
+      expect(action.includes('operator')).toBe(code !== 'history-retention-doubtful');
+  });
+
+  it('reports that the store does not exist', async () => {
+    const { replies, context, json } = teamRig({ isJson: true });
+    replies['STORE LIST'] = () => [];
+    expect(await runDoctor(context)).toBe(1);
+    expect(json().findings).toMatchObject([{ code: 'store-missing' }]);
+  });
+
+  it('shows the rates of the store, and none across a reset of its counters', async () => {
+    const { cluster, replies, context, printed } = teamRig();
+    const counters = [
+      { hits: 10, misses: 10 },
+      { hits: 13, misses: 11 },
+      { hits: 0, misses: 0 },
+    ];
+    replies['STORE INFO'] = () =>
+      flat({ ...cluster.store, used_bytes: 1_024, limit_bytes: 2_048, ...counters.shift() });
+    replies['HOTKEYS COUNT'] = () => [flat({ key: 'cart:1' })];
+    expect(await runTop(context, { intervalMs: 1, maxFrames: 2 })).toBe(0);
+    expect(printed.stdout).toMatch(
+      /store shop {2}reads and writes\/s [\d.]+ {2}hits 75.0%\nkeys 20 {2}memory 1.0KiB of 2.0KiB/,
+    );
+    expect(printed.stdout).toMatch(/cart:1.*reads and writes\/s - {2}hits -/s);
+  });
+});
+
 describe('top', () => {
   it('shows the rates of the last interval, and redraws within the size of a terminal', async () => {
     const { cluster, replies, context, printed } = rig({ terminal: { isTTY: true, columns: 70, rows: 14 } });

@@ -75,12 +75,15 @@ export interface Placement {
   readonly members: readonly Member[];
 }
 
-export interface ClusterState extends Placement {
+export interface ClusterReport {
   readonly mode: 'standalone' | 'cluster';
-  /** The leading coordinator. */
-  readonly leader: string | null;
   /** The fields of CLUSTER INFO, without the prefix `hypercache_`. A standalone server has none. */
   readonly info: Readonly<Record<string, string | undefined>>;
+}
+
+export interface ClusterState extends Placement, ClusterReport {
+  /** The leading coordinator. */
+  readonly leader: string | null;
 }
 
 export async function readPlacement(gateway: Gateway): Promise<Placement> {
@@ -138,8 +141,11 @@ async function readClusterInfo(
     const asked = unlessRefused(gateway.run('CLUSTER', subcommand), NO_CLUSTER_SUPPORT);
     return mayLackRight ? unlessRefused(asked, /^NOPERM/) : asked;
   });
-  if (reply === undefined) return undefined;
-  const lines = reply.matchAll(/^(?:hypercache_)?(\w+):(.*)$/gm);
+  return reply === undefined ? undefined : reportFields(reply);
+}
+
+export function reportFields(text: string): ClusterReport['info'] {
+  const lines = text.matchAll(/^(?:hypercache_)?(\w+):(.*)$/gm);
   return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
 }
 
@@ -173,7 +179,7 @@ export function namesIn(field: string | undefined): string[] {
 }
 
 /** The work of each busy node, by node id. */
-export function busyWorkOf({ info }: ClusterState): ReadonlyMap<string, string> {
+export function busyWorkOf({ info }: ClusterReport): ReadonlyMap<string, string> {
   return pairsIn(info['busy_nodes']);
 }
 

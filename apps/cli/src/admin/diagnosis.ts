@@ -1,5 +1,14 @@
 /** The rules of `doctor` and `status`: what is wrong with a cluster, and what to do about it. */
-import { busyWorkOf, isRetired, isRunning, namesIn, pairsIn, type ClusterState, type Member } from './cluster-state.js';
+import {
+  busyWorkOf,
+  isRetired,
+  isRunning,
+  namesIn,
+  pairsIn,
+  type ClusterReport,
+  type ClusterState,
+  type Member,
+} from './cluster-state.js';
 import { missingContainers } from './compose-findings.js';
 import { delayFindings } from './delay-findings.js';
 import { failoverFindings } from './failover-findings.js';
@@ -38,17 +47,24 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
     ...state.members.filter(isRunning).flatMap((member) => [...diskSpace(member)]),
     ...busyNodes(state),
     ...replication(state),
-    ...storeMemory(stores),
-    ...durableStores(state, stores),
+    ...storeFindings(state, stores, nowMs),
     ...volatileReplicas(state, stores),
     ...unreplicatedTiers(stores),
     ...failoverFindings(state, stores),
-    ...levelFindings(state, stores),
-    ...historyFindings(stores, nowMs),
-    ...doubtfulRetentions(stores),
     ...maintenance(state),
   ];
   return bySeverity(withoutHistorySymptoms(findings));
+}
+
+/** The findings that need no knowledge of the members or of other stores. */
+export function storeFindings(report: ClusterReport, stores: readonly Store[], nowMs: number = Date.now()): Finding[] {
+  return [
+    ...storeMemory(stores),
+    ...durableStores(report, stores),
+    ...levelFindings(report, stores),
+    ...historyFindings(stores, nowMs),
+    ...doubtfulRetentions(stores),
+  ];
 }
 
 export function bySeverity(findings: readonly Finding[]): Finding[] {
@@ -298,7 +314,7 @@ function* replication({ info, underReplicated, partitions }: ClusterState): Iter
   };
 }
 
-function* durableStores({ info }: ClusterState, stores: readonly Store[]): Iterable<Finding> {
+function* durableStores({ info }: ClusterReport, stores: readonly Store[]): Iterable<Finding> {
   for (const store of stores.filter((each) => Boolean(each['durable']))) {
     if (info['copies_possible'] !== '1' && store['replicas_in_effect'] !== 1) continue;
     yield {

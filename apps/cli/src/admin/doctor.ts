@@ -6,33 +6,21 @@ import { readClusterState } from './cluster-state.js';
 import { accessFinding, bySeverity, diagnose, healthOf, type Finding } from './diagnosis.js';
 import { EXIT_CODES, failureOf } from './failures.js';
 import { plural } from './format.js';
+import { confiningStore, type Gateway } from './gateway-session.js';
 import { withNodeReports } from './history-findings.js';
 import { readImportFindings } from './import-findings.js';
 import { readQueueFindings } from './loss-findings.js';
 import type { Output } from './output.js';
+import { diagnoseOwnStore, forConfinedUser, readOwnStore } from './own-store.js';
 import { readLargePrefixFindings, readPlacementFindings, relocationFindings } from './placement-findings.js';
 import { mayStallRequests, withLongScripts } from './sickness-findings.js';
-import { readStores } from './stores.js';
+import { readStores, type Store } from './stores.js';
 
 export async function runDoctor({ gateway, output, interrupt }: AdminContext): Promise<number> {
   let findings: Finding[];
   try {
-    // The statistics would wait for a busy node. They may also wait for a failed one, so the state is read again after them.
-    const isAnyBusy = mayStallRequests(await readClusterState(gateway));
-    const stores = isAnyBusy ? [] : await withNodeReports(gateway, await readStores(gateway));
-    const state = await readClusterState(gateway);
-    const info = await readOwnInfo(gateway);
-    findings = [...withLongScripts(diagnose(state, stores), state, info), ...relocationFindings(stores)];
-    const isAnyMoving = stores.some((store) => 'relocation_ms' in store);
-    // Reading a key would wait for a node that is busy or unavailable, and for a change of prefixes.
-    if (!isAnyBusy && !isAnyMoving && healthOf(findings) !== 'critical')
-      findings.push(
-        ...(await readPlacementFindings(gateway, stores)),
-        ...(await readLargePrefixFindings(gateway, stores)),
-        ...(await readQueueFindings(gateway, stores)),
-        ...(await readImportFindings(gateway)),
-      );
-    findings = bySeverity([...findings, ...(await readArchiveFindings(gateway)), ...accessFindings(info)]);
+    const ownStore = await confiningStore(gateway);
+    findings = await (ownStore === undefined ? examineCluster(gateway) : examineStore(gateway, ownStore));
   } catch (error) {
     interrupt.throwIfAborted();
     const failure = failureOf(error);
@@ -42,6 +30,44 @@ export async function runDoctor({ gateway, output, interrupt }: AdminContext): P
   const health = healthOf(findings);
   print(output, health, findings);
   return health === 'ok' ? EXIT_CODES.ok : EXIT_CODES.problem;
+}
+
+async function examineCluster(gateway: Gateway): Promise<Finding[]> {
+  // The statistics would wait for a busy node. They may also wait for a failed one, so the state is read again after them.
+  const isAnyBusy = mayStallRequests(await readClusterState(gateway));
+  const stores = isAnyBusy ? [] : await withNodeReports(gateway, await readStores(gateway));
+  const state = await readClusterState(gateway);
+  const info = await readOwnInfo(gateway);
+  const findings = withLongScripts(diagnose(state, stores), state, info);
+  return bySeverity([
+    ...findings,
+    ...(isAnyBusy ? [] : await readKeyFindings(gateway, stores, findings)),
+    ...(await readArchiveFindings(gateway)),
+    ...accessFindings(info),
+  ]);
+}
+
+async function examineStore(gateway: Gateway, name: string): Promise<Finding[]> {
+  const state = await readOwnStore(gateway, name);
+  const findings = diagnoseOwnStore(state);
+  const ofKeys = state.isBusy ? [] : await readKeyFindings(gateway, state.stores, findings);
+  return forConfinedUser([...findings, ...ofKeys]);
+}
+
+async function readKeyFindings(
+  gateway: Gateway,
+  stores: readonly Store[],
+  known: readonly Finding[],
+): Promise<Finding[]> {
+  // Reading a key would wait for a node that is unavailable, and for a change of prefixes.
+  if (stores.some((store) => 'relocation_ms' in store) || healthOf(known) === 'critical')
+    return relocationFindings(stores);
+  return [
+    ...(await readPlacementFindings(gateway, stores)),
+    ...(await readLargePrefixFindings(gateway, stores)),
+    ...(await readQueueFindings(gateway, stores)),
+    ...(await readImportFindings(gateway)),
+  ];
 }
 
 function print(output: Output, health: string, findings: readonly Finding[]): void {

@@ -1,14 +1,21 @@
 /** A connection to the first gateway that accepts one. After a failure, the next command connects again. */
 import { addressText, ConnectionError, fieldsOf, type Reply, RespClient, type ServerAccess } from '#libs/tools/client';
+import { unlessRefused } from './failures.js';
 
 export interface Gateway {
   /** Sends the command once. Rejects with a ConnectionError or a ReplyError. */
   run(name: string, ...args: string[]): Promise<Reply>;
 }
 
+/** Returns the store to which the user is confined, if any. Another kind of server may lack HELLO. */
+export async function confiningStore(gateway: Gateway): Promise<string | undefined> {
+  const { store } = fieldsOf((await unlessRefused(gateway.run('HELLO'), /^ERR/)) ?? null);
+  return store === undefined ? undefined : String(store);
+}
+
 /** Returns the store in which the user's connections start. */
 export async function firstStore(gateway: Gateway): Promise<string> {
-  return String(fieldsOf(await gateway.run('HELLO'))['store'] ?? 'default');
+  return (await confiningStore(gateway)) ?? 'default';
 }
 
 export class GatewaySession implements Gateway {

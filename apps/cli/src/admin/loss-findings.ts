@@ -4,7 +4,7 @@
  */
 import { GROUP_STORE } from '#libs/control/cluster';
 import { listOf, type Reply } from '#libs/tools/client';
-import type { ClusterState } from './cluster-state.js';
+import type { ClusterReport } from './cluster-state.js';
 import { unlessRefused } from './failures.js';
 import type { Finding } from './finding.js';
 import type { Gateway } from './gateway-session.js';
@@ -17,7 +17,7 @@ const QUEUE_PREFIX = 'bull:';
 /** A notice must not make `doctor` fail, for example with a timeout in a large store. */
 const ANY_REFUSAL = /^/;
 
-export function* levelFindings({ mode }: ClusterState, stores: readonly Store[]): Iterable<Finding> {
+export function* levelFindings({ mode }: ClusterReport, stores: readonly Store[]): Iterable<Finding> {
   if (mode !== 'cluster') return;
   for (const store of stores) {
     const name = String(store['name']);

@@ -59,7 +59,7 @@ export async function readStores(gateway: Gateway): Promise<Store[]> {
 }
 
 /** The `items` of STORE INFO include replicas, whereas INFO counts each key once. Null if INFO is refused. */
-async function readKeyCounts(gateway: Gateway): Promise<Map<string, number> | null> {
+export async function readKeyCounts(gateway: Gateway): Promise<Map<string, number> | null> {
   const reply = await unlessRefused(
     gateway.run('INFO', 'keyspace', 'stores'),
     /^(NOPERM|CLUSTERDOWN|TIMEOUT|TRYAGAIN)\b/,

@@ -34,6 +34,8 @@ export interface NodeRates extends Pick<
 
 export interface Frame extends CommandRates {
   readonly time: string;
+  /** Set if the frame covers only this store. Its operations are then the reads and writes of keys. */
+  readonly store?: string;
   readonly health: Health;
   readonly hit_ratio: number | null;
   readonly evictions_per_second: number | null;
@@ -55,10 +57,14 @@ export async function takeSample(gateway: Gateway): Promise<Sample> {
   const [state, histograms, hotKeys] = await Promise.all([
     readClusterState(gateway),
     unlessRefused(gateway.run('LATENCY', 'HISTOGRAM'), /^NOPERM/),
-    unlessRefused(gateway.run('HOTKEYS', 'COUNT', String(LISTED_ROWS)), /^NOPERM/),
+    readHotKeys(gateway),
   ]);
   const latencies = histograms === undefined ? undefined : latenciesOf(histograms);
-  return { atMs, state, latencies, hotKeys: listOf(hotKeys).map(fieldsOf) };
+  return { atMs, state, latencies, hotKeys };
+}
+
+export async function readHotKeys(gateway: Gateway): Promise<Sample['hotKeys']> {
+  return listOf(await unlessRefused(gateway.run('HOTKEYS', 'COUNT', String(LISTED_ROWS)), /^NOPERM/)).map(fieldsOf);
 }
 
 function latenciesOf(reply: Reply): Map<string, Histogram> {
@@ -153,6 +159,6 @@ function commandRates(buckets: readonly Bucket[], seconds: number): CommandRates
   return { ops_per_second: rounded(total / seconds, 1), p50_us: percentile(0.5), p99_us: percentile(0.99) };
 }
 
-function rounded(value: number | null, digits: number): number | null {
+export function rounded(value: number | null, digits: number): number | null {
   return value === null ? null : Number(value.toFixed(digits));
 }

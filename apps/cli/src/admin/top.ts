@@ -2,7 +2,9 @@
 import { OUTAGE_LIMIT_MS, poll, type AdminContext } from './admin-context.js';
 import { EXIT_CODES } from './failures.js';
 import { microsText, percentText, sizeText, stateText, tableLines, type Column } from './format.js';
-import { frameBetween, takeSample, type Frame, type NodeRates, type Sample } from './top-sample.js';
+import { confiningStore } from './gateway-session.js';
+import { frameBetween, takeSample, type Frame, type NodeRates } from './top-sample.js';
+import { storeFrameBetween, takeStoreSample } from './top-store.js';
 
 export interface TopOptions {
   readonly intervalMs: number;
@@ -32,31 +34,46 @@ const KEY_COLUMNS: readonly Column<Frame['hot_keys'][number]>[] = [
   ['HOT KEY', (key) => String(key['key'])],
 ];
 
-export async function runTop(context: AdminContext, { intervalMs, maxFrames }: TopOptions): Promise<number> {
+export async function runTop(context: AdminContext, options: TopOptions): Promise<number> {
+  const { gateway } = context;
+  const ownStore = await confiningStore(gateway);
+  if (ownStore === undefined) await watch(context, options, () => takeSample(gateway), frameBetween);
+  else await watch(context, options, () => takeStoreSample(gateway, ownStore), storeFrameBetween);
+  return EXIT_CODES.ok;
+}
+
+async function watch<Sample>(
+  context: AdminContext,
+  { intervalMs, maxFrames }: TopOptions,
+  take: () => Promise<Sample>,
+  frameOf: (before: Sample, after: Sample) => Frame,
+): Promise<void> {
   let previous: Sample | undefined;
   let frames = 0;
   // A wrong address or password fails at once. Only later failures are retried.
-  let first: Sample | undefined = await takeSample(context.gateway);
+  let first: Sample | undefined = await take();
   await poll(context, { intervalMs, outageLimitMs: OUTAGE_LIMIT_MS }, async () => {
-    const sample = first ?? (await takeSample(context.gateway));
+    const sample = first ?? (await take());
     first = undefined;
     if (previous !== undefined) {
-      const frame = frameBetween(previous, sample);
+      const frame = frameOf(previous, sample);
       context.output.frame(frame, frameLines(frame));
       frames++;
     }
     previous = sample;
     return frames >= maxFrames;
   });
-  return EXIT_CODES.ok;
 }
 
 function frameLines(frame: Frame): string[] {
   const latency = `p50 ${microsText(frame.p50_us)}  p99 ${microsText(frame.p99_us)}`;
+  const rate = frame.ops_per_second ?? '-';
+  const load =
+    frame.store === undefined ? `ops/s ${rate}  ${latency}` : `store ${frame.store}  reads and writes/s ${rate}`;
   const memory = `${sizeText(frame.used_bytes)} of ${sizeText(frame.stores_limit_bytes)}`;
   return [
     `${frame.time}  health ${frame.health}`,
-    `ops/s ${frame.ops_per_second ?? '-'}  ${latency}  hits ${percentText(frame.hit_ratio)}`,
+    `${load}  hits ${percentText(frame.hit_ratio)}`,
     `keys ${frame.keys ?? '-'}  memory ${memory}  evictions/s ${frame.evictions_per_second ?? '-'}`,
     ...section(NODE_COLUMNS, frame.nodes),
     ...section(COMMAND_COLUMNS, frame.commands),
