@@ -18,7 +18,7 @@ import { LoginPage } from './pages/login-page.js';
 import { MemoryPage } from './pages/memory/memory-page.js';
 import { OverviewPage } from './pages/overview/overview-page.js';
 import { SearchPage } from './pages/search-page.js';
-import { StoresPage } from './pages/stores/stores-page.js';
+import { OwnStorePage, StoresPage } from './pages/stores/stores-page.js';
 import { Empty, Loaded, UnattendedChanges } from './parts/feedback.js';
 import { PageBoundary } from './parts/page-boundary.js';
 import { ThemeSelect } from './parts/theme-select.js';
@@ -30,6 +30,8 @@ interface PageRow {
   readonly Page: ComponentType;
   /** The page is shown to a user who may use any of these. */
   readonly routes: readonly string[];
+  /** If set, the page is shown only to users who are confined to a store, or only to the others. */
+  readonly isForConfined?: boolean;
 }
 
 const PAGES: readonly PageRow[] = [
@@ -38,8 +40,16 @@ const PAGES: readonly PageRow[] = [
     title: 'Overview',
     Page: OverviewPage,
     routes: ['GET cluster', 'GET cluster/partitions', 'GET cluster/moves', 'GET cluster/latency', 'GET cluster/stats'],
+    isForConfined: false,
   },
-  { path: 'stores', title: 'Stores', Page: StoresPage, routes: ['GET stores'] },
+  { path: 'stores', title: 'Stores', Page: StoresPage, routes: ['GET stores'], isForConfined: false },
+  {
+    path: 'stores',
+    title: 'Store',
+    Page: OwnStorePage,
+    routes: ['GET stores', 'GET cluster/stats'],
+    isForConfined: true,
+  },
   {
     path: 'keys',
     title: 'Keys',
@@ -97,14 +107,15 @@ function Pages({ onLeave }: { readonly onLeave: () => void }): ReactNode {
       </Frame>
     );
   }
-  const pages = PAGES.filter(({ routes }) => routes.some((each) => session.routes.includes(each)));
+  const offered = PAGES.filter(({ isForConfined = session.confined }) => isForConfined === session.confined);
+  const pages = offered.filter(({ routes }) => routes.some((each) => session.routes.includes(each)));
   const current = pages.find(({ path }) => path === page) ?? pages.at(0);
   const links = pages.map((each) => (
     <a key={each.path} href={pageLink(each.path, route)} aria-current={each === current ? 'page' : undefined}>
       {each.title}
     </a>
   ));
-  const lacksRights = session.restricted || pages.length < PAGES.length;
+  const lacksRights = session.restricted || pages.length < offered.length;
   const account = (hasAuthorization() || lacksRights) && (
     <button onClick={onLeave}>{hasAuthorization() ? `Log out ${session.user ?? ''}` : 'Log in'}</button>
   );

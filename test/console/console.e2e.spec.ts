@@ -1,6 +1,8 @@
 // The web console in Chromium, against a real standalone server and a real cluster.
+import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { screenshot } from '../support/browser.js';
@@ -871,6 +873,67 @@ describe('the console of a standalone server', () => {
       await page.getByText('no longer accepts your credentials').waitFor();
     },
   );
+
+  scenario('lets a team look after its store with its printed URL, and shows it nothing else', async () => {
+    const hypercache = async (gateways: string, ...args: string[]) => {
+      const words = [join(ROOT, 'dist/apps/cli/src/main.js'), ...args, '--gateways', gateways];
+      return (await promisify(execFile)(process.execPath, words)).stdout.trim();
+    };
+    const { respPort } = server().service.ports;
+    const login = ['--password', PASSWORD];
+    const url = await hypercache(`127.0.0.1:${respPort}`, 'stores', 'create', 'team', '--user', 'team', ...login);
+    const { password } = new URL(url);
+    await run('CONFIG SET slowlog-log-slower-than 0');
+    for (const line of ['GET foreign', 'SELECT team', 'SET cart:1 full', 'SELECT default']) await run(line);
+    await run('CONFIG SET slowlog-log-slower-than 10000');
+    await run('ACL LOG RESET');
+    await visit('');
+    await logIn('team', password);
+    await row('Store', 'Browse keys').getByRole('cell', { name: '1', exact: true }).first().waitFor();
+    await card('Reads and writes').waitFor();
+    await screenshot(page, 'team');
+    expect(await card('Ring').or(button('New store')).or(button('Drop')).count()).toBe(0);
+    await goTo('Keys');
+    await listedKeys(['cart:1']);
+    await button('Restore keys').waitFor({ state: 'detached' });
+    await goTo('Store');
+    await button('Edit').click();
+    expect(await dialog().locator('input, select').count()).toBe(2);
+    await dialog().getByLabel('Change feed').selectOption('keys');
+    await confirm('Save', { History: '1h' });
+    await card('Settings of team').getByText('The history is complete since').waitFor();
+    const pages = {
+      Store: 'Settings of team',
+      Keys: 'Restore keys',
+      Changes: 'Undo from this change on',
+      Memory: 'Every key was measured.',
+      Search: 'index',
+      'Command line': 'team[0]>',
+      Diagnostics: 'Slow log',
+    };
+    expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual(Object.keys(pages));
+    await goTo('Command line');
+    await run('CONFIG SET slowlog-log-slower-than 0');
+    expect(await enter('SET cart:1 empty')).toBe('OK');
+    await run('CONFIG SET slowlog-log-slower-than 10000');
+    for (const [name, text] of Object.entries(pages)) {
+      await goTo(name);
+      await page.getByText(text).first().waitFor();
+      await page.getByText('Loading…').first().waitFor({ state: 'detached' });
+      expect([name, await page.getByRole('alert').allTextContents()]).toEqual([name, []]);
+      expect(await page.getByRole('main').textContent()).not.toMatch(/foreign|default\b/);
+    }
+    await row('Slow log', 'SET cart:1').first().waitFor();
+    await row('Hot keys', 'cart:1').waitFor();
+    const [doctor, top] = await Promise.all([
+      hypercache(url, 'doctor'),
+      hypercache(url, 'top', '--count', '1', '--interval', '1'),
+    ]);
+    expect(doctor).toBe('No problems found.');
+    expect(top).toMatch(/health ok\nstore team .*\nkeys 1 .*cart:1$/s);
+    expect(await run('ACL LOG')).toEqual([]);
+    await button('Log out team').click();
+  });
 
   scenario('logs in with a token, and reports a gateway that has stopped', async () => {
     await page.getByLabel('Use a token').check();

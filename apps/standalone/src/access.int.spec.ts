@@ -189,6 +189,24 @@ describe('REST with a password', () => {
     expect(await (await send('team:pw', 'GET session')).text()).not.toMatch(/GET config|\/state/);
   });
 
+  it('lets a team change its feed, history and prefixes, and none of its limits', async () => {
+    await run('STORE CREATE kept MAXMEMORY 8mb');
+    await run('ACL SETUSER keeper on >pw store=kept ~* +@all -@admin +store|alter');
+    const patch = (body: object, store = 'kept') => status('keeper:pw', `PATCH stores/${store}`, body);
+    for (const body of [{ changes: 'keys' }, { together: ['a:'] }, { history_ms: 3_600_000 }])
+      expect([body, await patch(body), await patch(body, 'other')]).toEqual([body, 200, 403]);
+    const limits = [{ memory_limit_bytes: 0 }, { max_history_bytes: 2 ** 40 }, { filter: { enabled: true } }];
+    for (const body of limits)
+      expect([body, await patch(body), await patch({ ...body, changes: 'off' })]).toEqual([body, 403, 403]);
+    expect(await (await send('keeper:pw', 'GET stores/kept')).json()).toMatchObject({
+      memory_limit_bytes: 8 * 2 ** 20,
+      changes: 'keys',
+      history_ms: 3_600_000,
+      together: expect.arrayContaining(['a:']),
+    });
+    await run('STORE DROP kept');
+  }, 30_000);
+
   it('names no other store on any route to a team whose store is missing, while stores are unavailable', async () => {
     await run('STORE CREATE SECRET');
     await run('ACL SETUSER homeless on >pw store=x ~* &* +@all');

@@ -84,6 +84,8 @@ export interface StoreStatistics {
   readonly compression_saved_bytes: number;
   readonly hits: number;
   readonly misses: number;
+  readonly sets: number;
+  readonly deletes: number;
   /** The hits and misses that gateways have answered themselves. */
   readonly hot_reads: number;
   readonly lease_waits: number;

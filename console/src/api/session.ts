@@ -7,6 +7,8 @@ export interface Session {
   readonly stores: readonly string[];
   /** The store whose databases `SELECT <n>` chooses. */
   readonly first_store: string;
+  /** The user may use only that store, so the console shows nothing about the cluster. */
+  readonly confined: boolean;
   readonly databases: number;
   /** Such as `GET stores/{store}/scan`. */
   readonly routes: readonly string[];
@@ -19,6 +21,7 @@ export const SessionContext = createContext<Session>({
   restricted: true,
   stores: [],
   first_store: 'default',
+  confined: false,
   databases: 1,
   routes: [],
 });
@@ -26,6 +29,10 @@ export const SessionContext = createContext<Session>({
 /** Returns the text for an empty result. The gateway silently leaves out the keys that a user may not read. */
 export function useNoneFound(noun: string): string {
   return `No ${noun} found${use(SessionContext).restricted ? ' among those that your user may read' : ''}.`;
+}
+
+export function useIsConfined(): boolean {
+  return use(SessionContext).confined;
 }
 
 export function useMay(route: string): boolean {

@@ -22,7 +22,7 @@ import { formatBytes, formatExactTime, formatMs } from './format.js';
 import { formattedJson } from './json.js';
 import { KeyTree, MAX_FOLDER_ENTRIES } from './key-tree.js';
 import { PasteReport } from './paste-report.js';
-import { hitRatioBetween, hotReadsBetween, trafficBetween } from './rates.js';
+import { hitRatioBetween, hotReadsBetween, keyRateBetween, trafficBetween } from './rates.js';
 import { replyText } from './reply-text.js';
 import { inFormWords } from './field-names.js';
 import { filterProblem } from './filter-problem.js';
@@ -109,6 +109,12 @@ describe('rates', () => {
     expect(trafficBetween(reading, [], 2).perSecond).toBeNull();
     expect(hitRatioBetween([{ hits: 5, misses: 5 }], [{ hits: 8, misses: 6 }])).toBe(0.75);
     expect(hitRatioBetween([{ hits: 5, misses: 5 }], [{ hits: 1, misses: 9 }])).toBeNull();
+  });
+
+  it('give the reads and writes per second, and none across a reset', () => {
+    const before = [{ hits: 5, misses: 5, sets: 1, deletes: 0 }];
+    const after = [{ hits: 8, misses: 6, sets: 4, deletes: 1 }];
+    expect([keyRateBetween(before, after, 2), keyRateBetween(after, before, 2)]).toEqual([4, null]);
   });
 
   it('give the share of hot reads and the mean wait for gateways', () => {

@@ -4,7 +4,7 @@ import type { CommandLatency, StoreStatistics } from '../api/replies.js';
 /** The commands behind the overview's own polling. */
 const POLLING_COMMANDS = ['latency|histogram', 'hc.storereport'];
 
-type Summed = 'hits' | 'misses' | 'hot_reads' | 'lease_waits' | 'lease_wait_us' | 'used_bytes';
+type Summed = 'hits' | 'misses' | 'sets' | 'deletes' | 'hot_reads' | 'lease_waits' | 'lease_wait_us' | 'used_bytes';
 
 export interface Traffic {
   readonly perSecond: number | null;
@@ -24,6 +24,18 @@ export function trafficBetween(
   if (buckets.some(([, count]) => count < 0)) return { perSecond: null, p50Ms: null, p99Ms: null };
   const calls = buckets.reduce((total, [, count]) => total + count, 0);
   return { perSecond: calls / seconds, p50Ms: msAtRank(buckets, calls * 0.5), p99Ms: msAtRank(buckets, calls * 0.99) };
+}
+
+/** Returns the reads and writes of keys per second, or null if a counter has decreased. */
+export function keyRateBetween(
+  before: readonly StoreStatistics[],
+  after: readonly StoreStatistics[],
+  seconds: number,
+): number | null {
+  const growths = (['hits', 'misses', 'sets', 'deletes'] as const).map(
+    (field) => sum(after, field) - sum(before, field),
+  );
+  return growths.some((growth) => growth < 0) ? null : growths.reduce((total, growth) => total + growth) / seconds;
 }
 
 /** Returns null if there were no reads, or if a counter has decreased. */

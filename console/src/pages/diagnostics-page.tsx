@@ -3,6 +3,7 @@ import { Fragment, type ReactNode, useState } from 'react';
 import { nullIf } from '../api/client.js';
 import { sendForKey } from '../api/keys.js';
 import type { HotKey, SlowLog, SlowRequest } from '../api/replies.js';
+import { useIsConfined } from '../api/session.js';
 import { usePolled } from '../api/use-resource.js';
 import { decoded } from '../data/bytes.js';
 import { formatCompact, formatMs, formatTime } from '../data/format.js';
@@ -20,7 +21,9 @@ const MAX_HOT_KEYS = 10;
 export function DiagnosticsPage(): ReactNode {
   const slowLog = usePolled<SlowLog>('cluster/slowlog', { count: MAX_SLOW_REQUESTS }, POLL_MS);
   const hotKeys = usePolled<{ keys: HotKey[] }>('cluster/hotkeys', { count: MAX_HOT_KEYS }, POLL_MS);
-  const hint = slowLog.data?.trace_url === null && <span className="muted">Set http.trace_url to link to traces.</span>;
+  const hint = !useIsConfined() && slowLog.data?.trace_url === null && (
+    <span className="muted">Set http.trace_url to link to traces.</span>
+  );
   return (
     <>
       <PlacementAdvice />

@@ -1,7 +1,9 @@
 /** Restores all keys that match a pattern. The first submission is a dry run, and only the second one changes keys. */
 import { type ReactNode, useState } from 'react';
+import { get } from '../../api/client.js';
 import { type Database, restore, type RestoreRequest } from '../../api/keys.js';
-import type { Restored } from '../../api/replies.js';
+import type { Restored, Store } from '../../api/replies.js';
+import { useResource } from '../../api/use-resource.js';
 import { patternText } from '../../data/bytes.js';
 import { Dialog, DialogOpener, fieldText } from '../../parts/form.js';
 import { AffectedKeys } from '../../parts/key-names.js';
@@ -16,6 +18,11 @@ const summary = ({ set, deleted, left, skipped }: Restored): string =>
 
 export function RestoreKeys({ place, onRestore }: RestoreKeysProps): ReactNode {
   const [done, setDone] = useState<Restored>();
+  const { data } = useResource('stores', () => get<{ stores: Store[] }>('stores'), {
+    route: 'GET stores',
+    revision: place.store,
+  });
+  if (data?.stores.find(({ name }) => name === place.store)?.history_ms === 0) return null;
   const finish = (outcome: Restored): void => {
     setDone(outcome);
     onRestore();

@@ -3,9 +3,10 @@ import { type ReactNode, useMemo, useRef } from 'react';
 import type uPlot from 'uplot';
 import { get } from '../../api/client.js';
 import type { CommandLatency, StoreStatistics } from '../../api/replies.js';
+import { useIsConfined } from '../../api/session.js';
 import { POLL_MS, type Resource, useResource } from '../../api/use-resource.js';
 import { formatBytes, formatCompact, formatMs, formatPercent } from '../../data/format.js';
-import { hitRatioBetween, hotReadsBetween, sum, trafficBetween } from '../../data/rates.js';
+import { hitRatioBetween, hotReadsBetween, keyRateBetween, sum, trafficBetween } from '../../data/rates.js';
 import { Chart, type ChartDefinition } from '../../parts/chart.js';
 import { Failure } from '../../parts/feedback.js';
 import { Card } from '../../parts/layout.js';
@@ -13,11 +14,12 @@ import { Card } from '../../parts/layout.js';
 const WINDOW_SECONDS = 300;
 
 const THROUGHPUT: ChartDefinition = { series: ['commands/s'], format: formatCompact };
+const KEY_OPERATIONS: ChartDefinition = { series: ['keys/s'], format: formatCompact };
 const LATENCY: ChartDefinition = { series: ['p50', 'p99'], format: formatMs };
 const HIT_RATIO: ChartDefinition = { series: ['hits per read'], format: formatPercent, max: 1 };
 const HOT_READS: ChartDefinition = { series: ['answered by gateways'], format: formatPercent, max: 1 };
 const LEASE_WAIT: ChartDefinition = { series: ['mean per waiting write'], format: formatMs };
-const MEMORY: ChartDefinition = { series: ['all stores and replicas'], format: formatBytes };
+const MEMORY: ChartDefinition = { series: ['with all replicas'], format: formatBytes };
 
 type Sample<Field extends string> = Readonly<Record<Field, number | null>> & { readonly atSeconds: number };
 
@@ -42,25 +44,40 @@ function useSamples<Reply, Field extends string>(
 }
 
 export function Metrics(): ReactNode {
-  const traffic = useSamples('cluster/latency', (reply: { commands: CommandLatency[] }, previous, seconds) =>
-    previous === undefined
-      ? { perSecond: null, p50Ms: null, p99Ms: null }
-      : trafficBetween(previous.commands, reply.commands, seconds),
-  );
-  const stores = useSamples('cluster/stats', (reply: { stores: StoreStatistics[] }, previous) => ({
+  const isConfined = useIsConfined();
+  const stores = useSamples('cluster/stats', (reply: { stores: StoreStatistics[] }, previous, seconds) => ({
+    perSecond: previous === undefined ? null : keyRateBetween(previous.stores, reply.stores, seconds),
     hitRatio: previous === undefined ? null : hitRatioBetween(previous.stores, reply.stores),
     usedBytes: sum(reply.stores, 'used_bytes'),
     ...hotReadsBetween(previous?.stores ?? reply.stores, reply.stores),
   }));
   return (
     <div className="metrics">
-      <Metric title="Throughput" definition={THROUGHPUT} samples={traffic} fields="perSecond" unit="/s" />
-      <Metric title="Command time" definition={LATENCY} samples={traffic} fields="p50Ms p99Ms" unit=" p99" />
+      {isConfined ? (
+        <Metric title="Reads and writes" definition={KEY_OPERATIONS} samples={stores} fields="perSecond" unit="/s" />
+      ) : (
+        <CommandMetrics />
+      )}
       <Metric title="Hit ratio" definition={HIT_RATIO} samples={stores} fields="hitRatio" />
       <Metric title="Hot reads" definition={HOT_READS} samples={stores} fields="hotShare" />
       <Metric title="Wait for gateways" definition={LEASE_WAIT} samples={stores} fields="leaseWaitMs" />
       <Metric title="Memory" definition={MEMORY} samples={stores} fields="usedBytes" />
     </div>
+  );
+}
+
+/** These cover the commands of all stores. */
+function CommandMetrics(): ReactNode {
+  const traffic = useSamples('cluster/latency', (reply: { commands: CommandLatency[] }, previous, seconds) =>
+    previous === undefined
+      ? { perSecond: null, p50Ms: null, p99Ms: null }
+      : trafficBetween(previous.commands, reply.commands, seconds),
+  );
+  return (
+    <>
+      <Metric title="Throughput" definition={THROUGHPUT} samples={traffic} fields="perSecond" unit="/s" />
+      <Metric title="Command time" definition={LATENCY} samples={traffic} fields="p50Ms p99Ms" unit=" p99" />
+    </>
   );
 }
 

@@ -2,7 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import { get, send, storePath } from '../../api/client.js';
 import type { Store, StoreStatistics } from '../../api/replies.js';
-import { useMay } from '../../api/session.js';
+import { useIsConfined, useMay } from '../../api/session.js';
 import { DURATION, type Quantity, SIZE } from '../../data/quantities.js';
 import { refusalWarnings, removalWarnings } from '../../data/store-removals.js';
 import { Notices } from '../../parts/feedback.js';
@@ -33,6 +33,9 @@ const EDITABLE: readonly Setting[] = [
   { field: 'changes', choices: ['off', 'keys', 'values'] },
 ];
 
+/** What a confined user may change, unless it may also create stores. */
+const FOR_TEAMS = EDITABLE.filter(({ field }) => field === 'history_ms' || field === 'changes');
+
 export const STORE_LABELS: Readonly<Record<string, string>> = Object.fromEntries(
   ['name', 'type', 'engine', 'durable', 'replica_staleness_ms', ...EDITABLE.map(({ field }) => field)].map((field) => [
     field,
@@ -53,10 +56,12 @@ export function EditStore({ store: opened, onChange, onClose }: EditStoreProps):
   const [store, setStore] = useState(opened);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
   const mayReadUsage = useMay('GET stores/{store}/stats');
+  const mayCreate = useMay('POST stores');
+  const settings = useIsConfined() && !mayCreate ? FOR_TEAMS : EDITABLE;
   const save = async (fields: FormData): Promise<'keep-open' | undefined> => {
-    const json = editedSettings(store, fields);
+    const json = editedSettings(store, settings, fields);
     const current = (await get<{ stores: Store[] }>('stores')).stores.find(({ name }) => name === store.name) ?? store;
-    const changed = EDITABLE.filter(({ field }) => settingOf(current, field) !== settingOf(store, field));
+    const changed = settings.filter(({ field }) => settingOf(current, field) !== settingOf(store, field));
     if (changed.length > 0) {
       setStore(current);
       setWarnings([]);
@@ -95,12 +100,13 @@ export function EditStore({ store: opened, onChange, onClose }: EditStoreProps):
       onClose={onClose}
     >
       <div className="fields" onChange={() => setWarnings([])}>
-        {EDITABLE.map((setting) => {
+        {settings.map((setting) => {
           const value = settingOf(store, setting.field);
           // A field starts again from the new value if another client has changed its setting.
           return <SettingField key={`${setting.field} ${value}`} {...setting} value={value} />;
         })}
       </div>
+      {settings !== EDITABLE && <p className="muted">Only the operator can change the other settings.</p>}
       {isWarned && (
         <div role="alert" className="stack">
           <Notices texts={warnings} />
@@ -129,8 +135,8 @@ function SettingField({ field, choices, quantity, value }: Setting & { readonly 
 }
 
 /** Returns only the edited settings. */
-function editedSettings(store: Store, fields: FormData): Record<string, string | number> {
-  const entered = EDITABLE.map(({ field, choices, quantity }) => {
+function editedSettings(store: Store, settings: readonly Setting[], fields: FormData): Record<string, string | number> {
+  const entered = settings.map(({ field, choices, quantity }) => {
     const text = fieldText(fields, labelOf(field));
     return [field, quantity ? fieldAmount(fields, labelOf(field), quantity) : choices ? text : Number(text)] as const;
   });

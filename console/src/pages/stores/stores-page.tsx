@@ -2,7 +2,7 @@
 import { type ReactNode, use, useEffect, useRef, useState } from 'react';
 import { send, storePath } from '../../api/client.js';
 import type { Cluster, Store, StoreStatistics } from '../../api/replies.js';
-import { SessionContext } from '../../api/session.js';
+import { SessionContext, useIsConfined } from '../../api/session.js';
 import { usePolled } from '../../api/use-resource.js';
 import { formatBytes, formatCount, formatPercent, formatTime } from '../../data/format.js';
 import { storeHealth } from '../../data/health.js';
@@ -15,6 +15,7 @@ import { Card, Table } from '../../parts/layout.js';
 import { fieldAmount, QuantityField } from '../../parts/quantity-field.js';
 import { reveal } from '../../parts/reveal.js';
 import { keysLink, pageLink, useRoute } from '../../route.js';
+import { Metrics } from '../overview/metrics.js';
 import { EditStore, STORE_LABELS } from './edit-store.js';
 import { labelOf, SettingList } from './store-settings.js';
 
@@ -33,7 +34,20 @@ const COLUMNS = [
 
 const MEMORY_LIMIT = labelOf('memory_limit_bytes');
 
+/** The first page of a confined user. */
+export function OwnStorePage(): ReactNode {
+  return (
+    <>
+      <Metrics />
+      <Allowed route="GET stores">
+        <StoresPage />
+      </Allowed>
+    </>
+  );
+}
+
 export function StoresPage(): ReactNode {
+  const isConfined = useIsConfined();
   const stores = usePolled<{ stores: Store[] }>('stores');
   const statistics = usePolled<{ stores: StoreStatistics[] }>('cluster/stats');
   const cluster = usePolled<Cluster>('cluster');
@@ -47,11 +61,13 @@ export function StoresPage(): ReactNode {
   return (
     <>
       <Card
-        title="Stores"
+        title={isConfined ? 'Store' : 'Stores'}
         aside={
-          <Allowed route="POST stores">
-            <NewStore onChange={stores.reload} />
-          </Allowed>
+          !isConfined && (
+            <Allowed route="POST stores">
+              <NewStore onChange={stores.reload} />
+            </Allowed>
+          )
         }
       >
         {!stores.error && <Failure error={statistics.error} />}
@@ -93,6 +109,7 @@ export function StoresPage(): ReactNode {
 }
 
 function HistoryState({ store, statistics }: Pick<StoreRowProps, 'store' | 'statistics'>): ReactNode {
+  const isConfined = useIsConfined();
   if (statistics === undefined) return undefined;
   const {
     history_since_ms: sinceMs,
@@ -114,7 +131,7 @@ function HistoryState({ store, statistics }: Pick<StoreRowProps, 'store' | 'stat
         {sinceMs === 0
           ? `Keys cannot be restored yet: ${formatPercent(progress)} of the partitions have a history.`
           : `The history ${isIntact ? 'is complete since' : 'begins at'} ${formatTime(sinceMs)}, and takes ${formatBytes(bytes)} on all nodes.`}
-        {diskBytes > 0 && ` The history files of all stores take ${formatBytes(diskBytes)}.`}
+        {diskBytes > 0 && !isConfined && ` The history files of all stores take ${formatBytes(diskBytes)}.`}
       </p>
     </>
   );

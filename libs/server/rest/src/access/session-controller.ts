@@ -17,6 +17,7 @@ export const SessionReply = model('Session', 'The caller and its rights.', {
     'The store in which its connections start: `default`, unless it is confined to another.',
     'default',
   ),
+  confined: flag('Whether the caller may use only that store.', false),
   databases: count('The number of databases in every store.', 16),
   routes: list(
     text('A method and a path.', 'GET stores/{store}/scan'),
@@ -44,6 +45,7 @@ export class SessionController {
       restricted: caller.isRestricted(),
       stores: stores.filter((name) => caller.allowsEntries(name)),
       first_store: firstStore,
+      confined: caller.ownStore() !== undefined,
       databases: databasesOf(this.options.gateway.routing?.table),
       routes: routes.map(([route]) => route.replaceAll(/:(\w+)/g, '{$1}')),
     };

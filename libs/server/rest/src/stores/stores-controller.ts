@@ -65,11 +65,15 @@ export class StoresController {
   @Patch(':store')
   async alter(@Param('store') name: string, @Req() request: RestRequest): Promise<StoreReply> {
     const body = validated(StoreUpdateBody, await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes));
+    const changes = changesOf(body);
+    const { changes: _feed, historyMs: _history, together: _together, ...others } = changes;
+    // Without options, the command stands for any change.
+    if (Object.keys(others).length > 0) authorize(request, ['STORE', 'ALTER', name], name);
     if (changesPrefixes(this.commands, name, body)) {
       const plan = await changePrefixes(this.commands, name, body, request);
       return { ...this.reply(this.commands.store(name), request), ...(plan && { plan }) };
     }
-    const [store, changes, { origin }] = [this.commands.store(name), changesOf(body), contextOf(request)];
+    const [store, { origin }] = [this.commands.store(name), contextOf(request)];
     if (body.force !== true && evictsMore(store, changes)) await checkForQueue(this.commands, store, origin);
     await this.commands.change([{ type: 'AlterStore', name, changes }], origin);
     return this.changeReply(name, body, request);
