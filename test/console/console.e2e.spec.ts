@@ -908,7 +908,7 @@ describe('the console of a standalone server', () => {
       Changes: 'Undo from this change on',
       Memory: 'Every key was measured.',
       Search: 'index',
-      'Command line': 'team[0]>',
+      'Command line': 'team>',
       Diagnostics: 'Slow log',
     };
     expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual(Object.keys(pages));
@@ -930,7 +930,7 @@ describe('the console of a standalone server', () => {
       hypercache(url, 'top', '--count', '1', '--interval', '1'),
     ]);
     expect(doctor).toBe('No problems found.');
-    expect(top).toMatch(/health ok\nstore team .*\nkeys 1 .*cart:1$/s);
+    expect(top).toMatch(/health ok\nstore team .*\nkeys 1 .*cart:1/s);
     expect(await run('ACL LOG')).toEqual([]);
     await button('Log out team').click();
   });

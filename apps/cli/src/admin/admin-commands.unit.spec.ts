@@ -489,7 +489,8 @@ describe('doctor and top for a confined user', () => {
     [{ history_warning: 'the retention is short' }, {}, 1, ['history-retention-doubtful']],
     [{}, { refused_stores: 'shop' }, 1, ['data-unavailable']],
     [{}, { copies_possible: 1 }, 1, ['under-replicated']],
-    [{}, { copies_wanted: 5 }, 0, []],
+    [{}, { partitions_under_replicated: 1 }, 1, ['under-replicated']],
+    [{}, { copies_wanted: 5, partitions_under_replicated: 1 }, 0, []],
     [{}, { health: 'degraded' }, 0, ['cluster-degraded']],
     [{ health: 'full' }, { busy_nodes: 's1=script' }, 0, ['node-busy']],
   ])('judges a store with %j in a cluster with %j', async (store, info, exitCode, codes) => {

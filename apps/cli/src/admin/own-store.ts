@@ -60,11 +60,17 @@ function* clusterEffects({ name, info, isBusy, stores }: OwnStoreState): Iterabl
   } else if (store === undefined) {
     const finding = { problem: `The store ${name} does not exist.`, action: `Run STORE CREATE ${name}.` };
     yield { severity: 'critical', code: 'store-missing', ...finding, runbook: RUNBOOKS.rules };
-  } else if (Number(info['copies_possible']) < Number(store['replicas'])) {
-    const problem = `The store ${name} requires ${String(store['replicas'])} replicas, and the cluster can hold ${info['copies_possible']}.`;
+  } else if (lacksReplicas(Number(store['replicas']), info)) {
+    const problem = `Some keys of the store ${name} have fewer live replicas than it requires.`;
     yield { severity: 'warning', code: 'under-replicated', problem, action, runbook: RUNBOOKS.underReplicated };
   } else if ((info['health'] ?? 'ok') !== 'ok') {
     const problem = `The cluster has a problem, which may also affect the store ${name}.`;
     yield { severity: 'notice', code: 'cluster-degraded', problem, action, runbook: RUNBOOKS.storageNodes };
   }
+}
+
+/** The cluster counts the partitions that lack replicas only for its highest replication factor. */
+function lacksReplicas(replicas: number, info: ClusterReport['info']): boolean {
+  const isCounted = replicas >= Number(info['copies_wanted']);
+  return replicas > Number(info['copies_possible']) || (isCounted && Number(info['partitions_under_replicated']) > 0);
 }
