@@ -115,7 +115,8 @@ export class ProtocolsConfig {
   @ChoiceSetting({
     doc:
       'What the Redis port looks like to clients: a plain Redis (`standalone`) or a Redis Cluster (`cluster`). With ' +
-      '`auto`, a standalone server looks plain, and a gateway like a cluster node. Cluster ports ignore it.',
+      '`auto`, a standalone server looks plain, and a gateway like a cluster node, except to a confined user. ' +
+      'Cluster ports ignore it.',
     choices: ['auto', 'standalone', 'cluster'],
     env: ['HC_REDIS_MODE'],
     flag: 'redis-mode',
