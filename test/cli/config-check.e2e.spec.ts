@@ -45,7 +45,7 @@ describe('config:check', () => {
       stdout: [
         'FILE: ok',
         'store default: general, policy noeviction (all), no limit of its own, together ["bull:"], consistency quorum, safe failover',
-        'store sessions: session, policy session (all), limit 2mb, idle time 1800000 ms, longest life 86400000 ms, consistency quorum, safe failover',
+        'store sessions: session, policy session (all), limit 2mb, idle time 1800000 ms, longest life 86400000 ms, together ["bull:"], consistency quorum, safe failover',
         'memory of a storage node: 64mb; cleaning from 85 %, eviction from 90 %, back-pressure from 95 %',
         '',
       ].join('\n'),

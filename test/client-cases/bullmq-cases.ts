@@ -9,7 +9,7 @@ const JOBS = 16;
 const LIMIT_MS = 60_000;
 
 export function bullmqCases(target: AskTarget): void {
-  // The store `default` keeps keys that begin with `bull:` in one partition. Any other prefix spreads them.
+  // A new store keeps keys that begin with `bull:` in one partition. Any other prefix spreads them.
   describe.each([
     ['the default prefix', {}],
     ['a custom prefix', { prefix: 'custom' }],

@@ -503,6 +503,24 @@ describe('backup and restore', () => {
     expect(withHistory.output).toMatch(/keeps its prefixes.*history/);
   });
 
+  it('keep a store without prefixes, also in a target that does not know NOTOGETHER', async () => {
+    const [source, target, old] = [new Rig(), new Rig(), new Rig()];
+    source.call('STORE CREATE spread NOTOGETHER', 'STORE CREATE jobs');
+    const path = join(folder, 'all');
+    await runBackup(source.job, path, []);
+    await restore(target, path);
+    expect(target.call('STORE LIST')).toBe(source.call('STORE LIST'));
+    const creations: string[] = [];
+    old.fault = (request, replies) => {
+      if (!/CREATE\r\n\$6\r\nspread\r\n\$4\r\nTYPE/.test(request)) return replies;
+      creations.push(request);
+      if (!request.includes('NOTOGETHER')) return '+OK\r\n';
+      return "-ERR STORE CREATE: unknown option 'NOTOGETHER'; use TYPE\r\n";
+    };
+    await restore(old, path);
+    expect(creations.map((request) => request.includes('TOGETHER'))).toEqual([true, false]);
+  });
+
   it('keep keys, stores, users and functions', async () => {
     const [source, target] = [withEveryType(), new Rig()];
     source.call(

@@ -10,7 +10,7 @@ import { NO_TIME } from './no-history.js';
 const AUTHOR_OPTIONS = ['user', 'addr', 'name'] as const;
 export const FILTER_OPTIONS = ['from', 'until', ...AUTHOR_OPTIONS] as const;
 /** The other options have a value. */
-const SWITCHES: readonly string[] = ['dryrun', 'named', 'own', 'whole', 'key-by-key', 'force', 'details'];
+const SWITCHES: readonly string[] = ['dryrun', 'named', 'own', 'whole', 'key-by-key', 'force', 'details', 'found'];
 
 export const NO_AUTHORS = 'NOPERM filtering by author needs the right to run CLIENT LIST';
 

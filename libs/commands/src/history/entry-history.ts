@@ -110,6 +110,8 @@ export interface ChangesStep {
   /** A `next` position, undefined for the first batch, or `flushes` to list the newest of those instead. */
   readonly from: Uint8Array | 'flushes' | undefined;
   readonly count: number;
+  /** Whether to list the versions that are no changes: the initial state, and the copies of a relocation. */
+  readonly listsFound: boolean;
 }
 
 export interface ListedChange extends AuthoredRow {

@@ -21,7 +21,7 @@ export const MAX_FLUSHES = 300;
  * HC.CHANGES cursor from count pattern [option ...]: lists changes in the cursor's partition, with the filters of
  * HISTORY-SCAN. `from` is a position in hex, `-` for the start, or FLUSHES. Returns the next position (nil at the end),
  * then for each change an array of the position after it, its key and its fields. The cursor is declared as a key so that
- * the operation can wait.
+ * the operation can wait. FOUND also lists the entries that the history has found, or that a relocation has brought.
  */
 export const hcChanges = defineStorageCommand({
   id: 981,
@@ -53,7 +53,7 @@ function execute(context: StorageContext): Outcome {
   const { request, reply, history } = context;
   const from = argumentIs(request, 2, 'flushes') ? 'flushes' : hexArgument(request, 2);
   const count = integerArgument(request, 3) ?? 0;
-  const options = new ChangeOptions(request, 5, FILTER_OPTIONS);
+  const options = new ChangeOptions(request, 5, [...FILTER_OPTIONS, 'found']);
   const filter = options.filter(context.nowMs);
   if (from === 'malformed' || count < 1 || count > MAX_CHANGES) return fail(context, 'SYNTAX');
   if (options.isMalformed || filter === undefined || patternError(request, 4) !== undefined)
@@ -63,6 +63,7 @@ function execute(context: StorageContext): Outcome {
     filter,
     pattern: patternArgument(request, 4),
     from,
+    listsFound: options.has('found'),
     count: from === 'flushes' ? MAX_FLUSHES : count,
   });
   if (answer === 'later') return 'wait-disk';

@@ -82,6 +82,7 @@ function replyValue(reply: ReplyWriter, value: FieldValue): void {
 }
 
 /** Omitted until the store's TOGETHER prefixes have changed. */
-export function placementFields({ placement }: TableStore): readonly Field[] {
-  return placement?.switches ? [['together_changes', placement.switches]] : [];
+export function placementFields({ placement, isPlacedByName }: TableStore): readonly Field[] {
+  const rule: readonly Field[] = isPlacedByName ? [['together_by_name', 1]] : [];
+  return placement?.switches ? [...rule, ['together_changes', placement.switches]] : rule;
 }

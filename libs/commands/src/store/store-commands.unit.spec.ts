@@ -37,11 +37,13 @@ describe('STORE CREATE', () => {
     const safe = { consistency: 'quorum', failover: 'safe' };
     expect(bench.run('STORE CREATE plain')).toBe(OK);
     expect(definitionOf(bench.changes)).toEqual(
-      storeFromPreset('general', { name: 'plain', policy: 'noeviction', ...safe }),
+      storeFromPreset('general', { name: 'plain', policy: 'noeviction', ...safe, together: ['bull:'] }),
     );
     bench.changes.length = 0;
     expect(bench.run('STORE CREATE web TYPE session')).toBe(OK);
-    expect(definitionOf(bench.changes)).toEqual(storeFromPreset('session', { name: 'web', ...safe }));
+    expect(definitionOf(bench.changes)).toEqual(
+      storeFromPreset('session', { name: 'web', ...safe, together: ['bull:'] }),
+    );
   });
 
   it('reads every option, in any order and case', () => {
@@ -64,6 +66,7 @@ describe('STORE CREATE', () => {
         replicas: 3,
         changes: 'keys',
         consistency: 'all',
+        together: ['bull:'],
         filter: { enabled: true, falsePositiveRate: 0.001, nearStalenessMs: 0 },
       }),
     );

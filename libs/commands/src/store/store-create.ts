@@ -1,4 +1,5 @@
 import { newStore, sharedFailoverWarning, type TtlPrefix } from '#libs/control/cluster';
+import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
@@ -18,15 +19,15 @@ export const storeCreate = defineGatewayCommand({
   since: 'hypercache',
   uses: namedStore(2),
   summary:
-    'Creates a store. By default it acknowledges writes at QUORUM, and evicts only if it has a TYPE or a POLICY. Keys with the same TOGETHER prefix share a partition, which holds about 8 GiB of short entries.',
+    'Creates a store. By default it acknowledges writes at QUORUM, and evicts only if it has a TYPE or a POLICY. Keys with the same TOGETHER prefix share a partition, which holds about 8 GiB of short entries. The default prefix is `bull:`.',
   complexity: 'O(1)',
-  arguments: [{ name: 'name', type: 'string' }, ...STORE_OPTION_DOCS],
+  arguments: [{ name: 'name', type: 'string' }, ...STORE_OPTION_DOCS, word('NOTOGETHER', { optional: true })],
   run,
 });
 
 function run(context: GatewayContext): void {
   const { request } = context;
-  const options = storeOptions(request, 3);
+  const options = storeOptions(request, 3, true);
   if (typeof options === 'string') return void failWith(context, `ERR STORE CREATE: ${options}`);
   const { ttlPrefixChanges = [], ...given } = options;
   const ttlPrefixes = ttlPrefixChanges.filter((prefix): prefix is TtlPrefix => prefix.ttlMs !== undefined);

@@ -50,6 +50,7 @@ export const storeHelp = defineHelpCommand({ id: 917, container: 'store', group:
   '      How long the copy of the filter on a gateway may miss new keys; 0 for no copies.',
   '    * TOGETHER <prefix> [<prefix> ...]',
   '      Keys with the same prefix share a partition, which holds about 8 GiB of short entries.',
+  '      The default is bull:, and NOTOGETHER gives none.',
   'ALTER <name> <option> <value> [<option> <value> ...] [FORCE]',
   '    Change a store while it is in use. Takes the same options. FORCE lets a store with a job queue evict.',
   'ALTER <name> TOGETHER <prefix> [<prefix> ...]|NOTOGETHER [<prefix> ...] [DRYRUN] [FORCE]',

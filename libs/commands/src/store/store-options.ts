@@ -71,12 +71,17 @@ const OPTIONS: readonly Option[] = [
 export const STORE_OPTION_NAMES: readonly string[] = OPTIONS.map(({ name }) => name);
 
 /** Parses the options from argument `first` on. Returns a readable error text if they are invalid. */
-export function storeOptions(request: Request, first: number): StoreChanges | string {
+export function storeOptions(request: Request, first: number, isNew = false): StoreChanges | string {
   const draft: Draft = {};
   const given = new Map<string, number>();
   let at = first;
   let variadic: Option | undefined;
   for (let options = 0; at < request.count; options++) {
+    // After TOGETHER, the word is a prefix.
+    if (isNew && draft.together === undefined && argumentIs(request, at, 'notogether')) {
+      given.set('NOTOGETHER', at++);
+      continue;
+    }
     const named = optionAt(request, at, variadic !== undefined);
     const option = named ?? variadic;
     if (option === undefined || options >= MAX_OPTIONS) {
@@ -91,6 +96,8 @@ export function storeOptions(request: Request, first: number): StoreChanges | st
     at += option.argumentCount;
     variadic = option.isVariadic === true ? option : undefined;
   }
+  if (given.has('NOTOGETHER') && given.has('TOGETHER')) return 'NOTOGETHER: cannot be combined with TOGETHER';
+  if (given.has('NOTOGETHER')) draft.together = [];
   return scopeFault(request, given) ?? draft;
 }
 

@@ -302,10 +302,13 @@ export { decodeEventBatch, EVENT_BATCH_VERSION, encodeEventBatch, type EventBatc
 export type { EventBus, EventBusCounters, Member } from './messages/services.js';
 export { TableDecoder } from './codec/table-decoder.js';
 export {
+  DEFAULT_PREFIX,
+  freePrefixesInAll,
   isSamePlacement,
   isTogetherPrefix,
   slotPrefixesOf,
   TOGETHER_PREFIX_ADVICE,
+  withPlacementRule,
   togetherFaults,
 } from './stores/store-placement.js';
 export { LIBRARY_POLICIES, type LoadLibraries, type ScriptChange } from './messages/cluster-change.js';

@@ -25,7 +25,7 @@ export const CLUSTER_LIMITS = {
   maxTtlPrefixes: 32,
   maxTtlPrefixesInAll: 512,
   maxTtlPrefixBytes: 64,
-  /** TOGETHER prefixes: per store, and across all stores. */
+  /** TOGETHER prefixes: per store, and across all stores apart from `bull:`. */
   maxTogetherPrefixes: 16,
   maxTogetherPrefixesInAll: 256,
   maxTogetherPrefixBytes: 64,
@@ -116,13 +116,13 @@ assert(
 );
 
 /** Allows for names, lengths, tags and numbers in addition to the longest texts. */
-const LARGEST_NODE_BYTES = 3 * 64 + CLUSTER_LIMITS.maxHostLength + 64;
+const LARGEST_NODE_BYTES = 3 * 64 + CLUSTER_LIMITS.maxHostLength + 56;
 const LARGEST_PARTITION_BYTES = 16;
 const LARGEST_MOVE_BYTES = 16;
 const LARGEST_COPY_BYTES = 2;
-/** The name, 184 bytes for the other fields at their longest, and a share of all stores' raises. */
+/** The name, 187 bytes for the other fields at their longest, the prefix `bull:`, and a share of all stores' raises. */
 const RAISE_BYTES_PER_STORE = 16;
-const LARGEST_STORE_BYTES = 64 + 184 + RAISE_BYTES_PER_STORE;
+const LARGEST_STORE_BYTES = 64 + 187 + 13 + RAISE_BYTES_PER_STORE;
 const LARGEST_RAISE_BYTES = 20;
 assert(
   (CLUSTER_LIMITS.maxRaisesInAll + CLUSTER_LIMITS.maxOwners) * LARGEST_RAISE_BYTES <=

@@ -41,6 +41,8 @@ const FEATURES = {
   erasureWithoutHistory: 10,
   /** The ACL rules `db=`, `alldbs` and `resetdbs`, in users, in their edits and in script calls. */
   databaseRules: 10,
+  /** A new store's prefixes are placed by its name, `bull:` is not counted, and HC.CHANGES has the option FOUND. */
+  queuesInAnyStore: 10,
   /** The frames LEASE and REVOCATIONS, and reads that ask for a lease. */
   hotReads: 10,
   /** The file `redis-file-names` in a standalone server's data folder. */

@@ -731,7 +731,7 @@ describe('stores', () => {
     const world = new World().formed('s1');
     const settings = storeFromPreset('general', { name: 'default', memoryLimitBytes: 5 * MIB, defaultTtlMs: 1 });
     const next = restarted(world, { stores: [settings, definition], partitionCount: 128 });
-    expect(next.table.stores).toEqual([world.table.stores[0], { ...definition, id: 1 }]);
+    expect(next.table.stores).toEqual([world.table.stores[0], { ...definition, id: 1, isPlacedByName: true }]);
     expect(next.logger.lines).toContainEqual(
       expect.objectContaining({
         level: 'WARN',

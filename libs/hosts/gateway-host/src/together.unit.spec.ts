@@ -19,6 +19,28 @@ function withStore(options: string, isKept = false) {
   return { cluster, client };
 }
 
+describe('a new store', () => {
+  it('keeps bull: together, unless it has NOTOGETHER', () => {
+    const counts = ['TTL 0', 'NOTOGETHER TTL 0'].map((options) => {
+      const { cluster, client } = withStore(options);
+      for (const key of keysOf('bull:')) client.call(['SET', key, key]);
+      expect(client.call('STORE CREATE both NOTOGETHER TOGETHER a:')).toMatch(/^-ERR .*cannot be combined/);
+      return filledPartitions(cluster).length;
+    });
+    expect(counts[0]).toBe(1);
+    expect(counts[1]).toBeGreaterThan(8);
+  });
+
+  it('has its queues in another partition than most other stores', () => {
+    const { cluster, client } = withStore('TTL 0');
+    const ids = Array.from({ length: 12 }, (_, i) => i + 2);
+    for (const id of ids) expect(client.call(`STORE CREATE team${id}`)).toBe(OK);
+    const { routing } = [...cluster.gateways.values()][0];
+    const partitions = ids.map((id) => routing.partitionOf(id, Buffer.from('bull:mail:wait'), 0, 14));
+    expect(new Set(partitions).size).toBeGreaterThanOrEqual(6);
+  });
+});
+
 describe('a store with TOGETHER prefixes', () => {
   it('keeps the keys of a prefix in one partition, and spreads other keys and other stores', () => {
     const { cluster, client } = withStore('TOGETHER job: TTL 0');

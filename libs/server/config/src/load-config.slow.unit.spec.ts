@@ -465,7 +465,7 @@ describe('the history of the store default', () => {
   ])('takes the prefixes of only that store from HC_TOGETHER=%s', (HC_TOGETHER, prefixes) => {
     const config = load({ yaml: 'stores: [{ name: other }]', env: { HC_TOGETHER } });
     const lists = config.stores.map((store) => [store.name, storeDefinition(store, storeDefaults(config)).together]);
-    expect(Object.fromEntries(lists)).toEqual({ default: prefixes, other: [] });
+    expect(Object.fromEntries(lists)).toEqual({ default: prefixes, other: ['bull:'] });
   });
 
   it.each(['a:,', 'a: b:', '""', 'a,a', '[1]', '[a', 'x'.repeat(65)])('refuses HC_TOGETHER=%s', (HC_TOGETHER) => {

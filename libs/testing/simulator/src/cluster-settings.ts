@@ -205,6 +205,7 @@ export function coordinatorSettings(
     stores: [
       newStore({
         name: 'default',
+        together: [],
         memoryLimitBytes: STORE_BYTES,
         replicas: settings.firstReplicas ?? settings.replicas,
         replicaStalenessMs: settings.replicaStalenessMs,
@@ -236,7 +237,7 @@ function guaranteesOf({ consistency, isSafe }: ClusterSettings): Omit<NewStoreOp
 }
 
 function plainStore(name: string, replicas: number): StoreDefinition {
-  return newStore({ name, memoryLimitBytes: STORE_BYTES, replicas });
+  return newStore({ name, memoryLimitBytes: STORE_BYTES, replicas, together: [] });
 }
 
 function fastCoordinatorTiming(settings: ClusterSettings): Partial<CoordinatorOptions> {

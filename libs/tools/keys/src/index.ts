@@ -7,6 +7,7 @@ export {
   changeableOptions,
   checkStoreNames,
   fixedOptions,
+  slotPrefixesIn,
   listStores,
   missingDatabaseText,
   ownStoreOf,

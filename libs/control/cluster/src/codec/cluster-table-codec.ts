@@ -48,7 +48,7 @@ const BOUNDS_OF_TABLE = {
     12: CLUSTER_LIMITS.maxTtlPrefixesInAll,
     // Every user counts as more than 16 bytes.
     14: CLUSTER_LIMITS.maxUsersBytes / 16,
-    15: CLUSTER_LIMITS.maxTogetherPrefixesInAll,
+    15: CLUSTER_LIMITS.maxTogetherPrefixesInAll + CLUSTER_LIMITS.maxStores,
     16: CLUSTER_LIMITS.maxLibraries,
   },
 };

@@ -49,7 +49,7 @@ const BOUNDS_OF_STORES = {
   maxOccurrences: {
     10: CLUSTER_LIMITS.maxStores,
     12: CLUSTER_LIMITS.maxTtlPrefixesInAll,
-    15: CLUSTER_LIMITS.maxTogetherPrefixesInAll,
+    15: CLUSTER_LIMITS.maxTogetherPrefixesInAll + CLUSTER_LIMITS.maxStores,
   },
 };
 

@@ -100,6 +100,7 @@ export function toStores({ stores: messages, ttlPrefixes: prefixMessages, togeth
     ...(message.changesAfterMs > 0n && { changesAfterMs: toNumber(message.changesAfterMs, 'start of a feed') }),
     ...(message.valuesAfterMs > 0n && { valuesAfterMs: toNumber(message.valuesAfterMs, 'start of values') }),
     ...(message.placement && { placement: toPlacement(message.placement) }),
+    ...(message.isPlacedByName && { isPlacedByName: true }),
     ...(message.isHistoryAmbiguous && { isHistoryAmbiguous: true }),
     together: toTogether(together.filter(({ storeId }) => storeId === message.id).map(({ prefix }) => prefix)),
   }));

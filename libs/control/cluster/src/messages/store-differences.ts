@@ -42,6 +42,7 @@ function settingsOf(store: TableStore): Map<string, string> {
   const {
     indexes: _indexes,
     flushedIndexes: _flushed,
+    isPlacedByName: _isPlacedByName,
     placement,
     raises: _raises,
     raisingTo: _raisingTo,

@@ -30,7 +30,7 @@ import {
   type StoreDefinition,
 } from '../stores/store-definition.js';
 import { storeFaults } from '../stores/store-faults.js';
-import { isSamePlacement } from '../stores/store-placement.js';
+import { freePrefixesInAll, isSamePlacement, withPlacementRule } from '../stores/store-placement.js';
 import { ownPrefixes } from '../stores/gathered-prefixes.js';
 import { decideRelocation } from './decide-relocation.js';
 import { decideIndexChange } from './decide-index-changes.js';
@@ -146,7 +146,7 @@ function createStore(
   }
   const isDefault = definition.name === DEFAULT_STORE_NAME;
   const id = isDefault ? DEFAULT_STORE_ID : nextStoreId(table.stores, lastStoreId);
-  const store = { ...definition, id };
+  const store = withPlacementRule({ ...definition, id }, table.featureLevel);
   return (
     refusedDefinition(table, store) ?? refusedPlacement(table, store) ?? { type: 'StoreDefined', store, requestId }
   );
@@ -231,13 +231,13 @@ function refusedDefinition(table: ClusterTable, store: TableStore, replicasBefor
   return refused('full', `${prefixes} TTL prefixes over all stores; at most ${maxTtlPrefixesInAll} are allowed`);
 }
 
-function refusedPlacement({ stores }: ClusterTable, store: TableStore): Refusal | undefined {
-  const prefixes = [...stores, store].reduce((sum, { together }) => sum + together.length, 0);
+function refusedPlacement({ stores, featureLevel }: ClusterTable, store: TableStore): Refusal | undefined {
+  const free = freePrefixesInAll([...stores, store], featureLevel);
   const { maxTogetherPrefixesInAll } = CLUSTER_LIMITS;
-  if (prefixes <= maxTogetherPrefixesInAll) return undefined;
+  if (free >= 0) return undefined;
   return refused(
     'full',
-    `${prefixes} TOGETHER prefixes over all stores; at most ${maxTogetherPrefixesInAll} are allowed`,
+    `${maxTogetherPrefixesInAll - free} TOGETHER prefixes over all stores; at most ${maxTogetherPrefixesInAll} are allowed`,
   );
 }
 

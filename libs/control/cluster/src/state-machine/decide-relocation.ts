@@ -4,6 +4,7 @@ import type { Relocate } from '../messages/cluster-change.js';
 import { markersBytes } from '../stores/forget-markers.js';
 import { gatheringOf } from '../stores/gathered-prefixes.js';
 import { FIRST_PLACEMENT, ownershipDigest, relocationObstacle, switchedStore } from '../stores/relocations.js';
+import { freePrefixesInAll } from '../stores/store-placement.js';
 import type { ClusterTable, TableStore } from '../table/cluster-table.js';
 import { librariesBytes } from '../scripts/library.js';
 import { indexesBytes } from '../stores/store-indexes.js';
@@ -43,12 +44,12 @@ export function decideRelocation(
 }
 
 function refusedSize(
-  { stores: before, libraries = [], partitions }: ClusterTable,
+  { stores: before, libraries = [], partitions, featureLevel }: ClusterTable,
   store: TableStore,
 ): Refusal | undefined {
   const stores = before.map((each) => (each.id === store.id ? store : each));
   const { maxTogetherPrefixesInAll } = CLUSTER_LIMITS;
-  if (stores.flatMap(({ together }) => together).length > maxTogetherPrefixesInAll)
+  if (freePrefixesInAll(stores, featureLevel) < 0)
     return refused('full', `at most ${maxTogetherPrefixesInAll} TOGETHER prefixes are allowed over all stores`);
   if (
     librariesBytes(libraries) + indexesBytes(stores) + markersBytes(stores) <=

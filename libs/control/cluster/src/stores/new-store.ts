@@ -10,6 +10,7 @@ import {
   type StoreOverrides,
   type StoreType,
 } from './store-definition.js';
+import { DEFAULT_PREFIX } from './store-placement.js';
 import { policyByName } from './store-policies.js';
 
 /** What a new store gets if its options name nothing else. */
@@ -38,6 +39,7 @@ export function newStore(options: NewStoreOptions, defaults = NEW_STORE_DEFAULTS
     ...evictionOf(options, defaults),
     replicas: given.replicas ?? replicasOf(options, defaults),
     consistency: given.consistency ?? levelOf(options, defaults),
+    together: given.together ?? [DEFAULT_PREFIX],
     filter: { ...STORE_PRESETS[type].filter, ...filter },
   });
 }

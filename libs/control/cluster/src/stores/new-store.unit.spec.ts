@@ -22,6 +22,9 @@ describe('a new store', () => {
     [{ type: 'general' }, { ...SAFE, policy: 'sieve' }],
     [{ type: 'session' }, { ...SAFE, policy: 'session' }],
     [{ type: 'ttl-only' }, { ...SAFE, policy: 'ttl-only', evictionScope: 'volatile' }],
+    [{ historyMs: 1_000 }, { together: ['bull:'] }],
+    [{ together: ['rq:'] }, { together: ['rq:'] }],
+    [{ together: [] }, { together: [] }],
     [{ policy: 'lru' }, { ...SAFE, policy: 'lru' }],
     [{ consistency: 'one' }, { ...FAST, policy: 'noeviction' }],
     [
@@ -46,7 +49,7 @@ describe('a new store', () => {
 
   it('has the preset of its type with one and sieve, unless it is durable', () => {
     const defaults = { ...NEW_STORE_DEFAULTS, consistency: 'one', policy: 'sieve' };
-    expect(newStore({ name: 's' }, defaults)).toEqual(storeFromPreset('general', { name: 's' }));
+    expect(newStore({ name: 's' }, defaults)).toEqual(storeFromPreset('general', { name: 's', together: ['bull:'] }));
     expect(newStore({ name: 's', durable: true }, defaults)).toMatchObject({ ...SAFE, policy: 'noeviction' });
   });
 

@@ -93,6 +93,17 @@ describe('the partition of a key', () => {
     const routing = new RoutingTable(tableOf([{ id: 65_535, ...store('jobs', ...together) }]));
     expect(routing.slotOf(65_535, Buffer.from(key), 0, key.length)).toBe(redisSlot(like));
   });
+
+  it.each([
+    [['bull:'], 'bull:mail:wait', 'jobsbull:'],
+    [['bull:'], '{bull:mail}:wait', 'jobsbull:'],
+    [['bull:'], 'bull:{mail}:wait', 'mail'],
+    [[''], 'key', 'jobs'],
+  ])('with the prefixes %j placed by name, %j has the slot of %j', (together, key, like) => {
+    const table = tableOf([{ id: 1, ...store('jobs', ...together), isPlacedByName: true }]);
+    const routing = new RoutingTable(decodeClusterTable(encodeClusterTable(table)));
+    expect(routing.slotOf(1, Buffer.from(key), 0, key.length)).toBe(redisSlot(like));
+  });
 });
 
 describe('TOGETHER prefixes', () => {
@@ -162,6 +173,46 @@ describe('decisions', () => {
     );
     expect(decodeClusterTable(encodeClusterTable(table))).toEqual(table);
     expect(change(table, { type: 'CreateStore', definition: store('more', 'a:') })).toMatchObject({ code: 'full' });
+  });
+
+  it('count bull: only while the previous release may read the table', () => {
+    const table = tableOf(
+      numberedStores(Array.from({ length: 32 }, (_, i) => store(`s${i}`, 'bull:', ...prefixes(8)))),
+    );
+    const create = { type: 'CreateStore', definition: store('more', 'bull:') } as const;
+    expect(decodeClusterTable(encodeClusterTable(table))).toEqual(table);
+    expect(change(table, create)).toMatchObject({ ok: true });
+    const old = tableOf(numberedStores(Array.from({ length: 16 }, (_, i) => store(`s${i}`, 'bull:', ...prefixes(15)))));
+    expect(change({ ...old, featureLevel: OLDEST_FEATURE_LEVEL }, create)).toMatchObject({ code: 'full' });
+  });
+
+  it('place a new store by its name only at the new level, and never change the rule of a store', () => {
+    const create = (name: string) => ({ type: 'CreateStore', definition: store(name, 'bull:') }) as const;
+    const after = (table: ClusterTable, ...changes: ClusterChange[]) =>
+      evolveAll(stateOf(table), change(table, ...changes).events).table!;
+    const old = after({ ...tableOf([]), featureLevel: OLDEST_FEATURE_LEVEL }, create('old'));
+    const { stores } = after(
+      { ...old, featureLevel: FEATURE_LEVEL },
+      create('default'),
+      create('new'),
+      ...['old', 'new'].map((name) => ({ type: 'AlterStore', name, changes: { type: 'session' } }) as const),
+    );
+    expect(Object.fromEntries(stores.map(({ name, isPlacedByName = false }) => [name, isPlacedByName]))).toEqual({
+      default: false,
+      old: false,
+      new: true,
+    });
+  });
+
+  it('leave room for the largest node in the bound of a table', () => {
+    const [text, port, most] = ['x'.repeat(64), 65_535, 2 ** 32 - 1];
+    const node = {
+      ...{ nodeId: text, zone: text, softwareVersion: text, role: 'coordinator', status: 'down' },
+      ...{ incarnation: Number.MAX_SAFE_INTEGER, weight: most, raftId: most, readsZstd: true, isVolatile: true },
+      endpoints: { host: 'h'.repeat(253), respPort: port, httpPort: port, adminPort: port },
+    } as const;
+    const sizeWith = (nodes) => encodeClusterTable({ ...tableOf([]), nodes }).length;
+    expect(sizeWith([node]) - sizeWith([])).toBeLessThanOrEqual(3 * 64 + 253 + 56);
   });
 
   it('form a cluster with prefixes', () => {

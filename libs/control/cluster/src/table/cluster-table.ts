@@ -88,6 +88,8 @@ export interface TablePartition {
 /** A store's definition and id. The id is also its generation: a later store with the same name gets a different id. */
 export interface TableStore extends StoreDefinition {
   readonly id: number;
+  /** Whether the slots of its prefixes depend on its name too. Fixed when the store is created. */
+  readonly isPlacedByName?: true;
   /** Omitted until a change of its prefixes has begun. */
   readonly placement?: StorePlacement;
   /** The higher replication factor that was requested. Until the switch, `replicas` stays in effect. */

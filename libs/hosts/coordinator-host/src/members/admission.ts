@@ -11,6 +11,7 @@ import {
   isUsed,
   lacksFolder,
   numberedStores,
+  withPlacementRule,
   OLDEST_FEATURE_LEVEL,
   storageIdOf,
   ZSTD,
@@ -96,7 +97,9 @@ export class Admission {
     const featureLevel = this.levels.foundingLevel(members);
     const nodes = members.map((member) => this.nodeOf(member, featureLevel));
     const indexOf = new Map(nodes.map((node, index) => [node.nodeId, index]));
-    const stores = numberedStores(foundingStores(this.options.stores, members, this.log));
+    const stores = numberedStores(foundingStores(this.options.stores, members, this.log)).map((store) =>
+      withPlacementRule(store, featureLevel),
+    );
     const storageNodes = foundingOwners(stores, members, this.log);
     if (storageNodes.length === 0) return;
     const placement = place({

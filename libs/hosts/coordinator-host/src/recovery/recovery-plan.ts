@@ -77,7 +77,7 @@ function switchTime({ nodes, partitions, stores }: ClusterTable, { states, lost 
   const primaries = new Set(partitions.map(({ primary }) => nodes[primary]?.nodeId));
   const times = [...states].flatMap(([nodeId, { copiedAtMs }]) => (primaries.has(nodeId) ? [copiedAtMs ?? NaN] : []));
   const together = store.placement?.pending?.together ?? [];
-  const prefixes = slotPrefixesOf({ name: store.name, together });
+  const prefixes = slotPrefixesOf({ ...store, together });
   const isHomeLost = (prefix: string): boolean => {
     const key = utf8Bytes(prefix);
     const { owners } =

@@ -10,6 +10,14 @@ const enqueue = (name) => ['multi', `incr ${name}id`, `sadd ${name}names x`, `lp
 /** Each job has a new key, so only a consumer makes this worth gathering. */
 const addJob = (name, id) => ['multi', `hset ${name}${id} data x`, `incr ${name}id`, `lpush ${name}wait ${id}`, 'exec'];
 
+/** The keys are those of BullMQ's producer. */
+const addBullJob = (name, id) => [
+  ...addJob(name, id).slice(0, -1),
+  `hget ${name}meta paused`,
+  `xadd ${name}events * event added`,
+  'exec',
+];
+
 function rig(options = {}) {
   const cluster = new RelocatingCluster(options);
   for (const gateway of cluster.gateways.values()) gateway.tune({ gathersQueues: GATEWAY_DEFAULTS.gathersQueues });
@@ -64,6 +72,51 @@ it('leaves a gathered prefix to the operator who names it, and lets no change ov
   other.post('store alter default notogether a:');
   cluster.operator.post('store alter default notogether b:');
   expect([other.reply(), cluster.operator.reply(), info().never_gathered]).toEqual(['OK', 'OK', ['a:', 'b:']]);
+});
+
+it('gathers the queues of known programs while no worker runs', () => {
+  const { info, work } = rig();
+  work(4, (id) => [
+    ...addBullJob('shop:mail:', id),
+    ...['multi', 'sadd rq:queues rq:queue:low', `hset rq:job:${id} data x`, `rpush rq:queue:low ${id}`, 'exec'],
+    ...['multi', 'sadd queues low', `lpush queue:low ${id}`, 'exec'],
+    ...['multi', `psetex arq:job:${id} 900000 x`, `zadd arq:queue 1 ${id}`, 'exec'],
+    ...['multi', 'incr order:id', 'hincrby order:meta total 1', `hset order:${id} data x`, 'exec'],
+  ]);
+  expect(info().together).toEqual(['arq:', 'queue', 'rq:', 'shop:mail:']);
+});
+
+describe('in a store with a history', () => {
+  const withHistory = () => rig({ store: { historyMs: 3_600_000 } });
+
+  it('gathers a known queue at its first job, and keeps the history of other keys and of later jobs', () => {
+    const { cluster, info } = withHistory();
+    const { operator } = cluster;
+    operator.all('set shop:price 1', 'hset shop:mail:meta version 1');
+    const before = cluster.mark();
+    cluster.advance(61_000);
+    operator.all('set shop:price 2', ...addBullJob('shop:mail:', 1));
+    cluster.advance(3_000);
+    expect([info().gathered, operator.run(`getat shop:price ${before}`)]).toEqual([['shop:mail:'], '1']);
+    operator.all(...addBullJob('shop:mail:', 2));
+    const added = cluster.mark();
+    expect(operator.run('del shop:mail:1 shop:mail:2')).toBe(2);
+    expect(operator.undo(`from ${added} match shop:mail:*`)).toMatchObject({ set: 2, skipped: 0 });
+  });
+
+  it('leaves a queue alone if any of its keys has an older history', () => {
+    const { cluster, info, work, advice } = withHistory();
+    const names = ['found:', 'gone:', 'tag:', 'base:'];
+    cluster.operator.all('store alter default history off', 'set found:1 x', 'store alter default history 1h');
+    cluster.advance(3_000);
+    cluster.operator.all('set gone:1 x', 'del gone:1', 'set x{tag:1} x', 'select 3', 'set base:1 x', 'select 0');
+    cluster.advance(61_000);
+    work(4, (id) => [...names, 'new:'].flatMap((name) => addBullJob(name, id)));
+    expect(info().together).toEqual(['new:']);
+    work(3, (id) => [1, 2, 3, 4, 5].flatMap(() => addBullJob('gone:', id)));
+    cluster.advance(10_000);
+    expect(advice()).toEqual(['it would end the history of those keys, which needs FORCE']);
+  });
 });
 
 it('leaves a queue in a store with a history to the operator, so that deleted jobs can be restored', () => {

@@ -24,6 +24,7 @@ import {
   REFUSALS,
 } from '../diagnostics/advice/queue-choice.js';
 import type { Query, QueryParts } from '../diagnostics/gateway-queries.js';
+import { hasOnlyNewKeys } from './new-keys.js';
 import { NotChanged, PAUSE_COST, type Relocations } from './relocations.js';
 
 /** A review follows once keys were reused in this many different seconds, so a single burst starts none. */
@@ -31,8 +32,8 @@ const ACTIVE_SECONDS = 3;
 /** The wait after a switch. That after an aborted automatic change doubles each time, up to the second number. */
 const REST_MS = 10_000;
 const MAX_REST_MS = 3_600_000;
-/** A measurement passes over all keys of the store, so its result is reused for this long. A failed one is repeated sooner. */
-const MEASUREMENT_MS = { result: 300_000, error: 30_000 } as const;
+/** A measurement passes over all keys of the store, so its result is reused for this long. A failed one is repeated sooner, as is one that has found only new keys. */
+const MEASUREMENT_MS = { result: 300_000, brief: 30_000 } as const;
 /** A decision makes at most this many new measurements. Later decisions continue with the other prefixes. */
 const MAX_MEASUREMENTS = 8;
 /** Compression keeps a growing store just below this, and eviction keeps a full one above it. */
@@ -54,6 +55,7 @@ export class QueueGatherer {
   private isReviewing = false;
   private secondAtMs = 0;
   private seenSamples = 0;
+  private seenUrgent = 0;
   private activeSeconds = 0;
   private restsUntilMs = 0;
   private aborts = 0;
@@ -78,17 +80,18 @@ export class QueueGatherer {
   }
 
   tick(nowMs: number): void {
-    const { reusingSamples } = this.parts.advisor.samples;
-    if (reusingSamples === this.seenSamples || nowMs - this.secondAtMs < 1_000) return;
+    const { reusingSamples, urgentQueues } = this.parts.advisor.samples;
+    const isUrgent = urgentQueues !== this.seenUrgent;
+    if ((reusingSamples === this.seenSamples && !isUrgent) || nowMs - this.secondAtMs < 1_000) return;
     [this.secondAtMs, this.seenSamples] = [nowMs, reusingSamples];
     if (
-      ++this.activeSeconds < ACTIVE_SECONDS ||
+      (++this.activeSeconds < ACTIVE_SECONDS && !isUrgent) ||
       this.isReviewing ||
       nowMs < this.restsUntilMs ||
       !this.parts.options.gathersQueues
     )
       return;
-    this.activeSeconds = 0;
+    [this.activeSeconds, this.seenUrgent] = [0, urgentQueues];
     this.isReviewing = true;
     startTask(settled(this.review()), () => (this.isReviewing = false));
   }
@@ -115,11 +118,12 @@ export class QueueGatherer {
     if (ports.clock.monotonicMs() < this.restsUntilMs) return;
     // The coordinators refuse these lists if the store's have changed since the decision.
     const lists = withGathered(store, added);
-    const request = { edit: () => lists, isDryRun: false, isForced: false, isAutomatic: true };
+    // The measurement has shown that only new keys lose their history.
+    const request = { edit: () => lists, isDryRun: false, isForced: store.historyMs > 0, isAutomatic: true };
     const result = yield* settled(relocations.run(procedureIn(store), request));
     for (const each of added) {
       const { prefix } = each;
-      this.measurements.delete(placementOf(store) + bytesText(prefix));
+      this.measurements.delete(scopeOf(store) + bytesText(prefix));
       const details = { store: store.name, prefix, reason: gatheringReason(each) };
       if (!(result instanceof RespError))
         ports.logger.log('INFO', 'GATEWAY', 'the keys of a prefix were gathered in one partition', { details });
@@ -146,11 +150,11 @@ export class QueueGatherer {
     const facts = {
       traffic,
       obstacles: {
-        history: store.historyMs > 0,
         off: !this.parts.options.gathersQueues,
         clusterPorts: storageNodes.some(({ endpoints }) => endpoints.respPort > 0),
         resting: ports.clock.monotonicMs() < this.restsUntilMs,
       },
+      hasHistory: store.historyMs > 0,
       ownerFault: suspect ? `the storage node ${suspect.nodeId} is suspected` : relocationObstacle(routing.table),
       own: ownPrefixes(store).map(bytesText),
       gathered: prefixes.map(({ prefix }) => bytesText(prefix)),
@@ -182,7 +186,7 @@ export class QueueGatherer {
 
   /** Returns them by prefix, and forgets the outdated ones of all stores. */
   private recentMeasurements(store: TableStore): Map<string, Measurement> {
-    const [placement, nowMs] = [placementOf(store), this.parts.ports.clock.monotonicMs()];
+    const [placement, nowMs] = [scopeOf(store), this.parts.ports.clock.monotonicMs()];
     const recent = new Map<string, Measurement>();
     for (const [id, { value, untilMs }] of this.measurements) {
       if (nowMs >= untilMs) this.measurements.delete(id);
@@ -196,13 +200,15 @@ export class QueueGatherer {
     const { clock } = this.parts.ports;
     const result = yield* settled(this.measure(store, prefix));
     const value = result instanceof RespError ? reasonOf(result) : result;
-    const untilMs = clock.monotonicMs() + MEASUREMENT_MS[result instanceof RespError ? 'error' : 'result'];
-    measurements.set(placementOf(store) + prefix, { value, untilMs });
+    const isBrief = result instanceof RespError || (store.historyMs > 0 && result !== REFUSALS.history);
+    const untilMs = clock.monotonicMs() + MEASUREMENT_MS[isBrief ? 'brief' : 'result'];
+    measurements.set(scopeOf(store) + prefix, { value, untilMs });
     return value;
   }
 
   private *measure(store: TableStore, prefix: string): Task<Measurement> {
     const procedure = this.parts.procedureIn(store);
+    if (store.historyMs > 0 && !(yield* hasOnlyNewKeys(this.parts, procedure, prefix))) return REFUSALS.history;
     const edit = (): ReturnType<typeof withGathered> =>
       withGathered(store, [{ prefix: validPrefix(prefix) as string, transactions: 0 }]);
     const { pauseMs, keys } = yield* this.parts.relocations.run(procedure, {
@@ -213,6 +219,11 @@ export class QueueGatherer {
     });
     return { copyMs: pauseMs - PAUSE_COST.fixedMs, keys };
   }
+}
+
+/** A measurement without a history does not show that the keys are new. */
+function scopeOf(store: TableStore): string {
+  return `${store.historyMs > 0} ${placementOf(store)}`;
 }
 
 function reasonOf(error: RespError): string {

@@ -60,7 +60,7 @@ export class RelocationGate {
       pending && {
         id: pending.id,
         storeId: store.id,
-        prefixes: slotPrefixesOf({ name: store.name, together: pending.together }),
+        prefixes: slotPrefixesOf({ ...store, together: pending.together }),
         beganAtMs: router.clock.monotonicMs(),
         endsAtMs: router.clock.monotonicMs() + Math.max(MIN_HOLD_MS, router.failover.maxPauseMs()),
         hasSettled: this.parts.schedule.watchPlanned(),

@@ -31,7 +31,7 @@ export class MovingKeys implements ChangeObserver {
     private readonly store: StoreShards,
     private readonly together: readonly string[],
   ) {
-    this.prefixes = slotPrefixesOf({ name: store.definition.name, together });
+    this.prefixes = slotPrefixesOf({ ...store.definition, together });
     this.switches = store.homes?.placement.switches ?? 0;
     store.observers = [...store.observers, this];
   }

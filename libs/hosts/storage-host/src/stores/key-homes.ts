@@ -73,13 +73,14 @@ export class KeyHomes {
     this.follow(definition);
   }
 
-  follow({ name, placement: listed = this.placement }: TableStore): void {
+  follow(definition: TableStore): void {
+    const { placement: listed = this.placement } = definition;
     const { store, freeze, placement: before } = this;
     const { pending, ...settled } = listed;
     const placement: StorePlacement = pending?.id === this.abandonedId ? settled : listed;
     this.placement = placement;
     this.awaitsPeers ||= before.pending !== undefined && pending?.id !== before.pending.id;
-    this.nextPrefixes = placement.pending && slotPrefixesOf({ name, together: placement.pending.together });
+    this.nextPrefixes = placement.pending && slotPrefixesOf({ ...definition, together: placement.pending.together });
     const hasSwitched = placement.switches !== before.switches;
     if (!hasSwitched && (freeze === undefined || placement.pending?.id === before.pending?.id)) return;
     this.freeze = undefined;

@@ -1,6 +1,8 @@
 /** Checks the relations within each store and between stores. Returns one line per error. */
 import {
   CLUSTER_LIMITS,
+  FEATURE_LEVEL,
+  freePrefixesInAll,
   DEFAULT_STORE_NAME,
   NEW_STORE_DEFAULTS,
   policyByName,
@@ -60,7 +62,8 @@ function countFaults({ stores }: HyperCacheConfig, fault: Fault): string[] {
 function togetherCountFaults({ stores, cluster }: HyperCacheConfig, fault: Fault): string[] {
   const { maxTogetherPrefixesInAll: most } = CLUSTER_LIMITS;
   const all = stores.some(({ name }) => name === DEFAULT_STORE_NAME) ? stores : [defaultStore(), ...stores];
-  const count = all.reduce((sum, store) => sum + togetherOf(store, cluster.together).length, 0);
+  const lists = all.map((store) => ({ together: togetherOf(store, cluster.together) }));
+  const count = most - freePrefixesInAll(lists, FEATURE_LEVEL);
   return count > most ? [fault('stores', count, `at most ${most} together prefixes over all stores`)] : [];
 }
 

@@ -4,6 +4,7 @@ import {
   CONFLICT_POLICIES,
   CONSISTENCY_LEVELS,
   DEFAULT_HISTORY_BYTES,
+  DEFAULT_PREFIX,
   DEFAULT_STORE_NAME,
   EVICTION_SCOPES,
   FAILOVER_MODES,
@@ -40,9 +41,6 @@ import {
 const { maxTtlMs: MAX_TTL_MS, maxMemoryBytes: MAX_MEMORY_BYTES } = STORE_LIMITS;
 /** The length in bytes and the other rules are checked with the whole definition. */
 const PREFIX = new RegExp(`^[^]{1,${CLUSTER_LIMITS.maxTtlPrefixBytes}}$`);
-
-/** BullMQ's default prefix. Its scripts use many keys of a queue at once. */
-const DEFAULT_STORE_TOGETHER = ['bull:'];
 
 /** Lists each store type's default for a field, as in `general: 0, …`. */
 function byType(field: 'policy' | 'evictionScope' | 'defaultTtlMs' | 'idleTtlMs' | 'maxTtlMs'): string {
@@ -250,7 +248,7 @@ export class StoreConfig {
     doc:
       'Key prefixes whose keys share a partition, unless they have a hash tag. The empty prefix keeps the whole store ' +
       'together. Only STORE ALTER changes them later. A partition holds at most about 8 GiB of entries of up to 1 KiB, and then replies `OOM`.',
-    defaultText: "`['bull:']` for the store `default`, otherwise none",
+    defaultText: "`['bull:']`",
     allowed: "a list of prefixes in quotes, such as ['bull:', 'jobs:'], or [] for none",
     omittable: true,
   })
@@ -265,7 +263,7 @@ export function defaultStore(): StoreConfig {
 }
 
 export function togetherOf({ name, together }: StoreConfig, ofDefault?: readonly string[]): readonly string[] {
-  return name === DEFAULT_STORE_NAME ? (ofDefault ?? together ?? DEFAULT_STORE_TOGETHER) : (together ?? []);
+  return (name === DEFAULT_STORE_NAME ? ofDefault : undefined) ?? together ?? [DEFAULT_PREFIX];
 }
 
 /** The defaults for settings that a store omits. */

@@ -73,7 +73,7 @@ describe('stores', () => {
       failover: 'safe',
       conflicts: 'last-writer-wins',
       replicaStalenessMs: 0,
-      together: [],
+      together: ['bull:'],
       ttlPrefixes: [{ prefix: 'user:', ttlMs: 5000 }],
       filter: { enabled: true, falsePositiveRate: 0.001, nearStalenessMs: 250 },
     });
@@ -223,7 +223,7 @@ describe('stores', () => {
 
 describe('together', () => {
   it.each([
-    ['  - {name: a}', ['bull:'], []],
+    ['  - {name: a}', ['bull:'], ['bull:']],
     ['  - {name: default, type: session}\n  - {name: a, together: [""]}', ['bull:'], ['']],
     ['  - {together: []}\n  - {name: a, together: ["x,y", 007, " z"]}', [], ['x,y', '007', ' z']],
   ])('is read from %j', (yaml, ofDefault, ofOther) => {
@@ -246,9 +246,12 @@ describe('together', () => {
     ]);
   });
 
-  it('is bounded over all stores, including the default prefix', () => {
+  it('is bounded over all stores, apart from the default prefix', () => {
     const list = Array.from({ length: 16 }, (_, i) => `p${i}`);
     const yaml = list.map((name) => `  - {name: ${name}, together: [${list}]}`).join('\n');
-    expect(faults(yaml)).toEqual([expect.stringContaining('at most 256 together prefixes over all stores')]);
+    expect(stores(yaml).size).toBe(17);
+    expect(faults(`${yaml}\n  - {name: more, together: [x]}`)).toEqual([
+      expect.stringContaining('at most 256 together prefixes over all stores'),
+    ]);
   });
 });

@@ -95,6 +95,8 @@ async function change(target: Connection, words: readonly string[], shouldExist:
   // Release 0.8.0 has no KEEPUSERS, and always keeps them.
   if (words[3] === 'KEEPUSERS' && reply.message.includes('wrong number of arguments'))
     return change(target, words.slice(0, 3), shouldExist);
+  // Nor has it NOTOGETHER for a new store, which gets no prefix there.
+  if (reply.message.includes("unknown option 'NOTOGETHER'")) return change(target, words.slice(0, -1), shouldExist);
   if ((await listStores(target)).some(({ name }) => name === words[2]) === shouldExist) return;
   throw target.failure(`${words.slice(0, 3).join(' ')}: ${reply.message}`);
 }

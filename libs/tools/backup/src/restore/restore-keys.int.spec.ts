@@ -128,11 +128,12 @@ it('leaves the old value if a replacement fails, and a temporary key only until 
 it.each([[[]], [['q:', '1']], [['']]])('assembles a key in its own slot with the prefixes %j', async (together) => {
   const rig = new Rig();
   const keys = ['plain', 'q:1', '{q:2}x', '{tag}x', 'odd}{', '{}x', ''];
-  expect(rig.call(['STORE', 'CREATE', 'jobs', ...together.flatMap((prefix) => ['TOGETHER', prefix])])).toBe('+OK\r\n');
+  const options = together.length === 0 ? ['NOTOGETHER'] : ['TOGETHER', ...together];
+  expect(rig.call(['STORE', 'CREATE', 'jobs', ...options])).toBe('+OK\r\n');
   for (const key of keys) rig.call('SELECT jobs 3', ['RPUSH', key, ...MANY]);
   await runBackup(rig.job, file, []);
   rig.call('SELECT jobs', 'FLUSHALL');
-  const prefixes = slotPrefixesOf({ name: 'jobs', together });
+  const prefixes = slotPrefixesOf({ name: 'jobs', together, isPlacedByName: true });
   const slotOf = (key: string) => slotOfKey(Buffer.from(key), 0, key.length, prefixes);
   const distances: number[] = [];
   rig.fault = (request, replies) => {

@@ -1,11 +1,10 @@
 /** Follows a store from one start point: it shows the lag, prepares the cutover, and completes it when the user stops. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { slotPrefixesOf } from '#libs/control/cluster';
 import { compareIds, earlierId } from '#libs/data/change-feed';
 import { SLOT_COUNT, slotOfKey } from '#libs/foundation/kernel';
 import { counted, ToolError } from '#libs/tools/client';
 import { Cutover, oneServer } from '#libs/tools/import';
-import { ExpiryHold, type Job, type StoreFields } from '#libs/tools/keys';
+import { ExpiryHold, type Job, slotPrefixesIn, type StoreFields } from '#libs/tools/keys';
 import type { Ledger } from './ledger.js';
 import { LibrarySync } from './library-sync.js';
 import { isExportMarker } from './markers.js';
@@ -79,7 +78,7 @@ export class ExportSession {
       markerCount: () => ledger.names.length,
       isSkipped: (key) => 'value' in key && commands.isSkipped(key.value),
     });
-    const prefixes = slotPrefixesOf(definition);
+    const prefixes = slotPrefixesIn(definition);
     const partitionOf = (key: Uint8Array): number =>
       Math.floor((slotOfKey(key, 0, key.length, prefixes) * source.start.partitionCount) / SLOT_COUNT);
     this.cutover = cutover;

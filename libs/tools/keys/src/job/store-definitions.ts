@@ -1,5 +1,6 @@
 /** Store definitions as STORE LIST reports them, and the options of STORE CREATE that reproduce them. */
-import { DEFAULT_DATABASES, MAX_DATABASES } from '#libs/foundation/kernel';
+import { slotPrefixesOf } from '#libs/control/cluster';
+import { DEFAULT_DATABASES, MAX_DATABASES, type SlotPrefixes } from '#libs/foundation/kernel';
 import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
 import type { RespValue } from '#libs/protocol/resp';
 import { type Connection, type Place, ToolError } from '#libs/tools/client';
@@ -17,6 +18,8 @@ export interface StoreFields {
   /** Prefixes and their TTLs, alternating. */
   readonly ttl_prefixes: readonly (string | number)[];
   readonly together: readonly string[];
+  /** 1 if the slots of those prefixes depend on the store's name too. */
+  readonly together_by_name?: number;
   /** How often those prefixes have changed. Omitted if they never have. */
   readonly together_changes?: number;
   /** 1 for a durable store. Backups of releases up to 0.3.0 lack the field. */
@@ -79,6 +82,10 @@ export function placementOf({ together, together_changes: changes }: StoreFields
   return JSON.stringify(changes === undefined ? [together] : [together, changes]);
 }
 
+export function slotPrefixesIn({ name, together, together_by_name: byName }: StoreFields): SlotPrefixes | undefined {
+  return slotPrefixesOf({ name, together, ...(byName === 1 && { isPlacedByName: true }) });
+}
+
 export function placesOf({ name: store, databases }: Pick<StoreFields, 'name' | 'databases'>): Place[] {
   const length = databases ?? (store === 'default' ? DEFAULT_DATABASES : 1);
   return Array.from({ length }, (_, database) => ({ store, database }));
@@ -107,7 +114,8 @@ export function changeableOptions(store: StoreFields): string[] {
 
 /** The options that are fixed when a store is created, that cannot be lowered, or whose change moves keys. */
 export function fixedOptions({ replicas, engine, together }: StoreFields): string[] {
-  return ['REPLICAS', String(replicas), 'ENGINE', engine, ...together.flatMap((prefix) => ['TOGETHER', prefix])];
+  const prefixes = together.length === 0 ? ['NOTOGETHER'] : together.flatMap((prefix) => ['TOGETHER', prefix]);
+  return ['REPLICAS', String(replicas), 'ENGINE', engine, ...prefixes];
 }
 
 /** Sets the store's TTL prefixes, or removes them. */

@@ -1,8 +1,7 @@
 /** Names a temporary key in the slot of another key, where a rename does not copy the value to another partition. */
 import { randomUUID } from 'node:crypto';
-import { slotPrefixesOf } from '#libs/control/cluster';
 import { slotOfKey, utf8Bytes } from '#libs/foundation/kernel';
-import type { StoreFields } from '../job/store-definitions.js';
+import { slotPrefixesIn, type StoreFields } from '../job/store-definitions.js';
 
 /** Far more numbers than it takes to reach every slot. Only prefixes that cover all digits can exhaust them. */
 const MAX_NUMBERS = 1_000_000;
@@ -15,7 +14,7 @@ export class TemporaryNames {
 
   beside(store: string, key: Uint8Array): Uint8Array {
     const definition = this.stores.find(({ name }) => name === store)!;
-    const prefixes = slotPrefixesOf(definition);
+    const prefixes = slotPrefixesIn(definition);
     const slotOf = (bytes: Uint8Array): number => slotOfKey(bytes, 0, bytes.length, prefixes);
     const slot = slotOf(key);
     const isBeside = (tag: string): boolean => slotOf(utf8Bytes(`{${tag}}`)) === slot;

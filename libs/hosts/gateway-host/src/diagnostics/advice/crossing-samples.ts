@@ -63,6 +63,8 @@ class PrefixSums {
 export class CrossingSamples {
   /** The samples so far that used a key of several earlier ones. */
   reusingSamples = 0;
+  /** The known queues so far that came into use in a store with a history. They can be gathered only while they are new. */
+  urgentQueues = 0;
   readonly reuse = new KeyReuse();
   private attempts = 0;
   private readonly crossings = new PrefixSums();
@@ -92,10 +94,11 @@ export class CrossingSamples {
 
   add(store: TableStore, { uses, commands }: CrossingSample, weight: number): void {
     const { prefix, hasTags } = sharedPrefix(uses.map(({ key }) => key));
-    const { hasQueue, hasSameQueue, hasSameKeys } = this.reuse.add(store.id, uses);
+    const { hasQueue, hasSameQueue, hasSameKeys, hasKnownQueue, isFirstUse } = this.reuse.add(store.id, uses);
+    this.urgentQueues += Number(isFirstUse && store.historyMs > 0);
     // Such a key may be a queue whose consumers use another gateway. The next collection shows that.
     this.reusingSamples += Number(uses.some(({ key }) => this.reuse.isReused(store.id, key)));
-    const amounts = [hasTags, 1, Math.min(commands, MAX_COMMANDS), hasQueue, hasSameQueue, hasSameKeys];
+    const amounts = [hasTags, 1, Math.min(commands, MAX_COMMANDS), hasQueue, hasSameQueue, hasSameKeys, hasKnownQueue];
     this.crossings.add(
       placementOf(store),
       prefix,
@@ -150,10 +153,19 @@ function withFlag(row: Row): Row {
 }
 
 function crossingsOf(row: Row): Crossings {
-  const [tags, count, commands, withQueue, withSameQueue, withSameKeys] = [2, 3, 4, 5, 6, 7].map((at) =>
-    numberAt(row, at),
+  const [tags, count, commands, withQueue, withSameQueue, withSameKeys, withKnownQueue] = [2, 3, 4, 5, 6, 7, 8].map(
+    (at) => numberAt(row, at),
   );
-  return { prefix: textAt(row, 1), hasTags: tags === 1, count, commands, withQueue, withSameQueue, withSameKeys };
+  return {
+    prefix: textAt(row, 1),
+    hasTags: tags === 1,
+    count,
+    commands,
+    withQueue,
+    withSameQueue,
+    withSameKeys,
+    withKnownQueue,
+  };
 }
 
 function plainOf(row: Row): PlainCommands {

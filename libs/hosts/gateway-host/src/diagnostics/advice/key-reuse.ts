@@ -1,10 +1,13 @@
 /** Remembers the keys of recent samples, to recognize the transactions that use a queue or a small set of keys. */
 import type { CommandRow } from '#libs/commands';
 import { crc32 } from '#libs/foundation/kernel';
-import { headOf, withoutIds } from './key-names.js';
+import { headOf, parentOf, withoutIds } from './key-names.js';
 
 /** The commands with which a queue's consumers take their work. A capped log or a sliding window is only trimmed. */
 export const POP = /^(?:b?[lrz]m?pop|b?lmove|xread|xack)/i;
+/** A script of BullMQ uses its queue's key `meta`, and at least three of these. */
+const BULLMQ_KEYS = ['id', 'events', 'wait', 'paused', 'active', 'delayed', 'prioritized', 'marker'];
+const MIN_BULLMQ_KEYS = 3;
 /** A queue's key is the same one from this many samples on. */
 const SAME_QUEUE_SAMPLES = 4;
 /** Per generation. A key is remembered for two. */
@@ -17,6 +20,10 @@ export interface KeyUse {
 }
 
 export interface Reuse {
+  /** The names of the keys are those of a known program's queue. It counts for the next two fields without a consumer. */
+  readonly hasKnownQueue: boolean;
+  /** No recent transaction has used that queue. */
+  readonly isFirstUse: boolean;
   /** The transaction has used a key from which a client takes work. */
   readonly hasQueue: boolean;
   /** Several earlier transactions have used that key too. */
@@ -74,10 +81,14 @@ export class KeyReuse {
     // If all keys have ids, they belong to one of many users, as in a session or a feed.
     const named = [...keys].flatMap(([id, name]) => (withoutIds(name) === name ? [id] : []));
     const hasSameKeys = named.length > 0 && [...keys.keys()].every((id) => used.of(id) > 0);
+    const names = [...keys.values()];
+    const known = named.find((id) => isKnownQueue(keys.get(id) as string, names));
+    const hasKnownQueue = known !== undefined;
+    const isFirstUse = hasKnownQueue && used.of(known) === 0;
     if (named.length > 0) for (const id of keys.keys()) used.add(id);
     const queues = named.filter((id) => consumed.of(id) > 0 || this.consumedAnywhere.has(id));
-    const hasSameQueue = queues.some((id) => used.of(id) >= SAME_QUEUE_SAMPLES);
-    return { hasQueue: queues.length > 0, hasSameQueue, hasSameKeys };
+    const hasSameQueue = hasKnownQueue || queues.some((id) => used.of(id) >= SAME_QUEUE_SAMPLES);
+    return { hasKnownQueue, isFirstUse, hasQueue: hasKnownQueue || queues.length > 0, hasSameQueue, hasSameKeys };
   }
 
   /** Returns whether several transactions have used a key. */
@@ -89,6 +100,14 @@ export class KeyReuse {
     this.used.rotate();
     this.consumed.rotate();
   }
+}
+
+/** Recognizes BullMQ with any prefix, Sidekiq, RQ and arq. `names` are all keys of the transaction. */
+function isKnownQueue(name: string, names: readonly string[]): boolean {
+  if (name.endsWith(':meta'))
+    return BULLMQ_KEYS.filter((each) => names.includes(parentOf(name) + each)).length >= MIN_BULLMQ_KEYS;
+  if (name.startsWith('queue:')) return names.includes('queues');
+  return name.startsWith('rq:queue:') || name === 'arq:queue';
 }
 
 /** A collision only makes one key look familiar. */

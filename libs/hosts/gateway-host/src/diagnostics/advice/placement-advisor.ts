@@ -1,6 +1,12 @@
 /** Turns the samples of all gateways into advice on TOGETHER prefixes, for STORE ADVICE, the log and a metric. */
 import type { NodeMemory, PlacementAdvice } from '#libs/commands';
-import { CLUSTER_LIMITS, ownPrefixes, type TableStore, togetherCommand } from '#libs/control/cluster';
+import {
+  CLUSTER_LIMITS,
+  freePrefixesInAll,
+  ownPrefixes,
+  type TableStore,
+  togetherCommand,
+} from '#libs/control/cluster';
 import { startTask, type Task, utf8Bytes, waitFor } from '#libs/foundation/kernel';
 import { fieldsOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
@@ -136,9 +142,8 @@ export class PlacementAdvisor {
   }
 
   freePrefixes(store: TableStore): number {
-    const { maxTogetherPrefixes, maxTogetherPrefixesInAll } = CLUSTER_LIMITS;
-    const inAll = this.parts.stores().reduce((count, { together }) => count + together.length, 0);
-    return Math.min(maxTogetherPrefixes - store.together.length, maxTogetherPrefixesInAll - inAll);
+    const inAll = freePrefixesInAll(this.parts.stores(), this.parts.routing()?.table.featureLevel ?? 0);
+    return Math.min(CLUSTER_LIMITS.maxTogetherPrefixes - store.together.length, inAll);
   }
 
   /** Returns undefined while a partition is unavailable. */

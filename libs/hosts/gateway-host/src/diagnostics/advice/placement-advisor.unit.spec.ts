@@ -69,6 +69,7 @@ describe('the advisor', () => {
       logger: { log: (_level, _component, line) => lines.push(line) },
       turn: { open: () => undefined },
       stores: () => [store],
+      routing: () => undefined,
       observe: (_, words, done) =>
         done(
           Object.entries({ keys: 1, bytes: sizes[`${Buffer.from(words[3])}`] ?? 1, disk_bytes: 0 }).map(

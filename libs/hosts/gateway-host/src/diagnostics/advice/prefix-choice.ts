@@ -32,6 +32,8 @@ export interface Crossings {
   readonly withSameQueue: number;
   /** Those that used only keys that others had used before. */
   readonly withSameKeys: number;
+  /** Those that used the queue of a known program. They count in `withQueue` and `withSameQueue`, even without consumers. */
+  readonly withKnownQueue: number;
 }
 
 /** The commands on keys that begin with one prefix. */

@@ -47,7 +47,7 @@ export const REFUSALS = {
 } as const;
 
 /** The conditions of the store and the cluster that rule out any change, in the order in which they are reported. */
-const OBSTACLES = ['history', 'off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'] as const;
+const OBSTACLES = ['off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'] as const;
 
 /** What gathering one prefix would cost, or why it cannot be gathered. */
 export type Measurement = { readonly copyMs: number; readonly keys: number } | string;
@@ -57,6 +57,8 @@ type Kind = 'queue' | 'set';
 export interface GatheringFacts {
   readonly traffic: Traffic;
   readonly obstacles: Readonly<Partial<Record<(typeof OBSTACLES)[number], boolean>>>;
+  /** Gathering ends the history of its keys. Only a new queue is then gathered, and a known one at its first transaction. */
+  readonly hasHistory: boolean;
   /** Why the owners cannot take part in a change. */
   readonly ownerFault: string | undefined;
   /** The store's prefixes of both kinds, and those that an operator has removed by name. */
@@ -90,9 +92,10 @@ export function decideGathering(facts: GatheringFacts): GatheringDecision {
     if ([...chosen.keys()].some((each) => overlaps(each, prefix))) continue;
     const added = 1 - gathered.filter((each) => each.startsWith(prefix)).length;
     const under = trafficUnder(traffic, prefix);
-    const kind = kindOf(under.crossings);
+    const kind = kindOf(under.crossings, facts.hasHistory);
     const refusal =
-      (obstacle === 'history' || obstacle === 'off' ? undefined : whyUnsuited(prefix, kind, under, facts)) ??
+      (facts.hasHistory && kind !== 'queue' ? REFUSALS.history : undefined) ??
+      (obstacle === 'off' ? undefined : whyUnsuited(prefix, kind, under, facts)) ??
       (obstacle && REFUSALS[obstacle]) ??
       facts.ownerFault ??
       (added > freePrefixes ? REFUSALS.full : undefined);
@@ -115,7 +118,7 @@ export function overlaps(a: string, b: string): boolean {
 }
 
 /** Returns the prefixes to try, each before those that it covers. */
-function optionsOf({ traffic: { crossings }, gathered }: GatheringFacts): Set<string> {
+function optionsOf({ traffic: { crossings }, gathered, hasHistory }: GatheringFacts): Set<string> {
   const options = candidatesOf(crossings, MIN_QUEUE_TRANSACTIONS).flatMap(({ prefix: common }) => {
     // The names of sibling queues may begin alike, as `q1` and `q2` do.
     const isWhole = common.endsWith(':') || crossings.some(({ prefix }) => prefix === common);
@@ -123,11 +126,13 @@ function optionsOf({ traffic: { crossings }, gathered }: GatheringFacts): Set<st
     const parent = parentOf(prefix);
     return parent !== '' && gathered.some((sibling) => parentOf(sibling) === parent) ? [parent, prefix] : [prefix];
   });
-  return new Set(options);
+  const urgent = crossings.filter(({ withKnownQueue }) => hasHistory && withKnownQueue > 0);
+  return new Set([...options, ...urgent.map(({ prefix }) => prefix)]);
 }
 
-function kindOf(crossings: readonly Crossings[]): Kind | undefined {
-  const needed = (share: number): number => Math.max(MIN_QUEUE_TRANSACTIONS, share * totalOf(crossings));
+function kindOf(crossings: readonly Crossings[], hasHistory: boolean): Kind | undefined {
+  const minCount = hasHistory && sumOf(crossings, 'withKnownQueue') > 0 ? 1 : MIN_QUEUE_TRANSACTIONS;
+  const needed = (share: number): number => Math.max(minCount, share * totalOf(crossings));
   if (sumOf(crossings, 'withSameQueue') >= needed(MIN_QUEUE_SHARE)) return 'queue';
   return sumOf(crossings, 'withSameKeys') >= needed(MIN_SET_SHARE) ? 'set' : undefined;
 }

@@ -10,11 +10,13 @@ const crossing = (prefix, count, queueShare, commands = 4) => {
     withQueue,
     withSameQueue: withQueue,
     withSameKeys: 0,
+    withKnownQueue: 0,
   };
 };
 const queue = (prefix, count = 100) => crossing(prefix, count, 1);
 const set = (prefix, withSameKeys = 100) => ({ ...crossing(prefix, 100, 0), withSameKeys });
 const plain = (prefix, others, pops = 0, grouped = 0) => ({ prefix, others, pops, grouped });
+const FIRST_JOB = [{ ...queue('shop:mail:', 1), withKnownQueue: 1 }];
 const SHOP = [queue('shop:mail:')];
 const SIBLINGS = [queue('app:mail:'), queue('app:video:')];
 
@@ -107,7 +109,12 @@ it.each([
   ['a large queue', { costs: { 'shop:mail:': { copyMs: 300 } } }, REFUSALS.pause],
   ['copies that do not fit', { costs: { 'shop:mail:': 'the keys do not fit' } }, 'the keys do not fit'],
   ['an owner that is down', { ownerFault: 's1 is down' }, 's1 is down'],
-  ...['history', 'off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'].map((name) => [
+  ['the first job of a known queue', { crossings: FIRST_JOB }, undefined],
+  ['that job with a history', { crossings: FIRST_JOB, hasHistory: true }, ['shop:mail:']],
+  ['a rare unknown queue with a history', { crossings: [queue('shop:mail:', 39)], hasHistory: true }, undefined],
+  ['an old queue with a history', { hasHistory: true, costs: { 'shop:mail:': REFUSALS.history } }, REFUSALS.history],
+  ['a set with a history', { crossings: [set('b_api_')], hasHistory: true }, REFUSALS.history],
+  ...['off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'].map((name) => [
     `the obstacle ${name}`,
     { obstacles: { [name]: true } },
     REFUSALS[name],

@@ -84,10 +84,10 @@ function candidateOf(
   if (isPartKey(key)) return [];
   const place = readVersionKey(key);
   // The entries that existed when the history began are no changes.
-  if (place.ms === 0 || !isInPeriod(step.filter, place) || !matches(step, place.key)) return [];
+  if ((place.ms === 0 && !step.listsFound) || !isInPeriod(step.filter, place) || !matches(step, place.key)) return [];
   if (isStagingKey(place.key, { database: place.database, keyOffset: 0, keyLength: place.key.length })) return [];
   const version = readVersion(key, value);
-  if (place.ms <= moved.untilMs(place.key) || isByRelocation(version.signature)) return [];
+  if (!step.listsFound && (place.ms <= moved.untilMs(place.key) || isByRelocation(version.signature))) return [];
   return isListed(version) ? [{ ...versionRow(listed(version)), key: place.key, next: keyAfterVersion(key) }] : [];
 }
 
