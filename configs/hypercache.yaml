@@ -58,8 +58,8 @@ repair: # Anti-entropy repair between replicas
 transactions: # Transactions
   max_queued_commands: 100000 # Commands that one client may queue after MULTI.
   max_bytes: 65mb # Size limit of one transaction. It applies separately to the queued commands, the published messages, the logged changes, and the values that are copied between partitions.
-  max_watched_keys: 100000 # Keys that one client may watch, and that one storage node tracks for WATCH. Beyond it, the node drops its oldest key, and EXEC compares that key with its version at the WATCH.
-  max_run_ms: 0 # Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions.
+  max_watched_keys: 100000 # Keys that one client may watch, and that one storage node tracks for WATCH. Beyond it, the node drops the oldest key of the store that has the most, and EXEC compares that key with its version at the WATCH.
+  max_run_ms: 0 # Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions, but only 1 s for the script of a user who is confined to one of several stores.
   lock_wait_ms: 5000 # Time for which a transaction across partitions waits for locks and retries before it fails with TRYAGAIN.
   lock_timeout_ms: 1000 # Time after which a storage node considers the gateway of an idle transaction gone. It then releases the locks, or asks another gateway to finish the transaction.
 
@@ -87,7 +87,7 @@ network: # Listening addresses; port 0 picks a free port
 
 protocols: # Gateway protocols and compression between nodes
   resp_enabled: true # Whether the gateway serves the Redis protocol.
-  redis_mode: auto # What the Redis port looks like to clients: a plain Redis (standalone) or a Redis Cluster (cluster). With auto, a standalone server looks plain, and a gateway like a cluster node. Cluster ports ignore it.
+  redis_mode: auto # What the Redis port looks like to clients: a plain Redis (standalone) or a Redis Cluster (cluster). With auto, a standalone server looks plain, and a gateway like a cluster node, except to a confined user. Cluster ports ignore it.
   rest_enabled: true # Whether the gateway serves REST.
   binary_enabled: false # Whether this gateway or storage node sends operations, replies and replication over direct TCP connections to the nodes that also enable it, instead of through NATS. NATS is still required. Unused in standalone mode.
   direct_path: true # Whether a standalone server passes scanned commands to its storage node by reference. If not, each is encoded and scanned again, as in a cluster, which is slower. The results are the same.
@@ -203,7 +203,7 @@ stores: # The stores. A store named default is added if it is not listed.
     conflicts: last-writer-wins # Which change wins when two nodes changed a key independently. merge adds up integer changes.
     replica_staleness_ms: 0 # Maximum lag of a replica that serves reads at ONE; 0 to read only from the primary.
     # ttl_prefixes: [] # Default TTLs by key prefix, each with prefix and ttl_ms. The longest match applies. Default: none.
-    # together: # Key prefixes whose keys share a partition, unless they have a hash tag. The empty prefix keeps the whole store together. Only STORE ALTER changes them later. A partition holds at most about 8 GiB of entries of up to 1 KiB, and then replies OOM. Default: ['bull:'] for the store default, otherwise none.
+    # together: # Key prefixes whose keys share a partition, unless they have a hash tag. The empty prefix keeps the whole store together. Only STORE ALTER changes them later. A partition holds at most about 8 GiB of entries of up to 1 KiB, and then replies OOM. Default: ['bull:'].
     filter: # The filter that rejects most lookups of absent keys
       enabled: false # Whether the store has a filter.
       false_positive_rate: 0.01 # Fraction of lookups of absent keys that the filter fails to reject.
