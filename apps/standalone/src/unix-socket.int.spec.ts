@@ -53,6 +53,33 @@ it(
 );
 
 it(
+  'refuses the REST routes of commands that are turned off, and leaves them out of the session',
+  async () => {
+    const flags = ['CONFIG', 'del', 'STORE', 'HELLO'].flatMap((name) => ['--rename-command', name, '']);
+    const { report } = await start(...flags);
+    const send = (method: string, route: string, body?: object) =>
+      fetch(`http://127.0.0.1:${report.httpPort}/api/v1/${route}`, {
+        method,
+        ...(body && { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }),
+      });
+    await ask({ path }, 'SET k 1');
+    const responses = [
+      await send('GET', 'config'),
+      await send('PATCH', 'config', { 'logging.level': 'ERROR' }),
+      await send('POST', 'stores', { name: 'other' }),
+      await send('DELETE', 'stores/default/keys/k'),
+      await send('POST', 'stores/default/batch/delete', { entries: [{ key: 'k' }] }),
+    ];
+    expect(responses.map(({ status }) => status)).toEqual([403, 403, 403, 403, 403]);
+    expect(await (await send('GET', 'stores/default/keys/k')).text()).toBe('1');
+    const { routes } = await (await send('GET', 'session')).json();
+    expect(routes).toEqual(expect.arrayContaining(['GET session', 'GET stores/{store}/keys/{key}']));
+    expect(routes).not.toContain('PATCH config');
+  },
+  LIMIT_MS,
+);
+
+it(
   'replaces a stale socket, needs the login, has no port with port 0, and is removed at the end',
   async () => {
     const ended = createServer().listen(`${path}2`);

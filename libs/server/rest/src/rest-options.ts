@@ -12,6 +12,8 @@ export interface RestOptions {
   readonly tokens: readonly string[];
   /** Serves requests without credentials even if the user `default` needs a password (`security.rest_open`). */
   readonly isOpen: boolean;
+  /** The commands that `rename-command` has turned off, in lower case. */
+  readonly turnedOffCommands?: readonly string[] | undefined;
   /** The maximum value length (`limits.max_value_bytes`). */
   readonly maxValueBytes: number;
   /** The version that the documentation shows. */

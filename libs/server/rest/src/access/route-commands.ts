@@ -5,7 +5,7 @@
  */
 import { keyOfPath } from '../keys/key-request.js';
 import type { RestRequest } from '../http/request-context.js';
-import { API_PREFIX } from '../rest-options.js';
+import { API_PREFIX, type RestOptions } from '../rest-options.js';
 
 export type Words = readonly (string | Uint8Array)[];
 export type RouteCommand = (request: RestRequest, store: string) => Words;
@@ -108,6 +108,17 @@ export const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string,
   ['GET cluster/latency', plain('LATENCY', 'HISTOGRAM')],
   ['GET cluster/stats', plain('HSTATS')],
 ]);
+
+/** Returns the name of a route's command if `rename-command` has turned it off. Many routes never send their command. */
+export function turnedOffName(
+  command: RouteCommand,
+  request: RestRequest,
+  { turnedOffCommands }: RestOptions,
+): string | undefined {
+  if (command === ANY_USER || !turnedOffCommands?.length) return undefined;
+  const name = String(command(request, '')[0]);
+  return turnedOffCommands.includes(name.toLowerCase()) ? name : undefined;
+}
 
 /** `path` is the pattern of the route, such as `/api/v1/stores/:store`. HEAD needs the same rights as GET. */
 export function routeCommand(method: string, path: string): RouteCommand | undefined {

@@ -4,7 +4,7 @@ import { databasesOf, DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { latin1Bytes, utf8Text } from '#libs/foundation/kernel';
 import { callerOf, mayRun } from './authorize.js';
 import { commandLineRefusal } from './command-line-access.js';
-import { COMMAND_ROUTE, ROUTE_COMMANDS } from './route-commands.js';
+import { COMMAND_ROUTE, ROUTE_COMMANDS, turnedOffName } from './route-commands.js';
 import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { count, flag, list, model, nullable, type Static, text } from '../http/schema.js';
@@ -37,7 +37,7 @@ export class SessionController {
     const routes = [...ROUTE_COMMANDS].filter(([route, command]) =>
       route === COMMAND_ROUTE
         ? commandLineRefusal(caller, this.options) === undefined
-        : mayRun(request, command(request, firstStore)),
+        : turnedOffName(command, request, this.options) === undefined && mayRun(request, command(request, firstStore)),
     );
     const stores = this.options.gateway.stores().map(({ name }) => name);
     return {

@@ -19,6 +19,7 @@ export function makeRest(context: ServiceContext, app: INestApplicationContext):
     runTool: (nodeId, request) => runTool(context, nodeId, request),
     tokens: config.security.restTokens,
     isOpen: config.security.restOpen,
+    turnedOffCommands: config.origin.turnedOffCommands,
     maxValueBytes: config.limits.maxValueBytes,
     softwareVersion,
     browsers: browserPolicy(config, 'rest'),
