@@ -143,7 +143,7 @@ export { LARGE_VALUE_BYTES } from './context/storage-context.js';
 export { LATENCY_EVENTS, MAX_HOT_KEYS } from './diagnostics/diagnostics.js';
 export { loggedKey } from './diagnostics/logged-key.js';
 export { auditedText } from './diagnostics/audited-commands.js';
-export { MONITOR_LIMITS, type ShownLimits, shownWords } from './diagnostics/shown-words.js';
+export { MONITOR_LIMITS, shownWords, SLOW_LOG_WORDS } from './diagnostics/shown-words.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
 export { isExpiryFirst, removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';
 export {

@@ -10,6 +10,8 @@ export interface ShownLimits {
 }
 
 export const MONITOR_LIMITS: ShownLimits = { maxWords: 1024, maxWordBytes: 1024, maxBytes: 4096 };
+/** What the slow log shows of a request. These are the limits of Redis. */
+export const SLOW_LOG_WORDS: ShownLimits = { maxWords: 32, maxWordBytes: 128, maxBytes: Infinity };
 
 const REDACTED = '(redacted)';
 /** Commands whose arguments are another command: their names, and the number of words in front of that command. */

@@ -49,6 +49,8 @@ const FEATURES = {
   folderOwner: 10,
   /** TEMPORARY in the definition of an index, and the tasks `use` and `idle` of HC.SEARCH. */
   temporaryIndexes: 10,
+  /** The report `TIMED` in the reply to a script. */
+  timedScriptCalls: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -11,6 +11,7 @@ import {
   MONITOR_LIMITS,
   type Request,
   shownWords,
+  SLOW_LOG_WORDS,
 } from '#libs/commands';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { encodeCommand, type ReplyWriter } from '#libs/protocol/resp';
@@ -60,6 +61,19 @@ export function encodeAuditReport(database: number, text: string): Uint8Array {
 export function readAuditReport(report: Request): { readonly database: number; readonly command: string } | undefined {
   if (report.count !== 3 || !argumentIs(report, 0, 'audited')) return undefined;
   return { database: Number(argumentText(report, 1)), command: argumentText(report, 2) };
+}
+
+/** Reports a costly command for the slow log, as `TIMED microseconds word...`. */
+export function encodeTimeReport(ms: number, request: Request): Uint8Array {
+  return encodeCommand(
+    ['TIMED', String(Math.round(ms * 1000)), ...shownWords(request, SLOW_LOG_WORDS)].map(latin1Bytes),
+  );
+}
+
+export function readTimeReport(report: Request): { readonly ms: number; readonly words: string[] } | undefined {
+  if (report.count < 3 || !argumentIs(report, 0, 'timed')) return undefined;
+  const words = Array.from({ length: report.count - 2 }, (_, i) => argumentText(report, i + 2));
+  return { ms: Number(argumentText(report, 1)) / 1000, words };
 }
 
 /** Returns undefined if the command is not a report. Only a monitor needs the words after the command's name. */

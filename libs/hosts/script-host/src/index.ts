@@ -1,7 +1,7 @@
 // Runs a script or function for a storage node or a gateway: the encoding of a call, and the checks of each command in it.
 
 export { encodeRequest, replyBytes, wholeReply } from './call-bytes.js';
-export { type CallReport, readAuditReport, readCallReport } from './call-reports.js';
+export { type CallReport, encodeTimeReport, readAuditReport, readCallReport, readTimeReport } from './call-reports.js';
 export { readDenial } from './denials.js';
 export { GatewayAnswers } from './gateway-answers.js';
 export { channelKindOf, internalMessage, splitMessages } from './messages.js';

@@ -7,6 +7,10 @@ import { Cluster } from '../whole-stack.support.spec.js';
 const SCRIPT = "return(redis.call('lrange',KEYS[1],0,-1))";
 const repeated = (count: number, command: string): string[] => new Array<string>(count).fill(command);
 
+/** The slow log after a costly command, newest first. As in Redis, a script's command has an entry of its own. */
+const entriesOf = (command: string) =>
+  [command, ...(command.startsWith('eval') ? ['lrange {a}costly 0 -1'] : [])].map((each) => [200_000, each]);
+
 /** The first lookup of the key `{a}costly` takes 200 ms. */
 function rig(options: ConstructorParameters<typeof Cluster>[0]) {
   const cluster = new Cluster({ partitionCount: 4, ...options });
@@ -49,7 +53,7 @@ describe.each([
     // A node pauses after a long script.
     cluster.advance(100);
     client.socket.take();
-    expect(logged()).toEqual([[200_000, costly]]);
+    expect(logged()).toEqual(entriesOf(costly));
     expect(ask('latency history command')).toEqual([[expect.any(Number), 200]]);
     expect(stat(name, ',usec') / 200_000).toBeCloseTo(1, 0);
     expect(stat(name, 'p99.9') / 200_000).toBeCloseTo(1, 0);
@@ -65,7 +69,25 @@ describe.each([
     client.call(...before, 'multi', ...commands, 'exec');
     cluster.advance(100);
     client.socket.take();
-    expect(logged()).toEqual([[200_000, commands.find((each) => each.includes('costly'))]]);
+    expect(logged()).toEqual(entriesOf(commands.find((each) => each.includes('costly'))!));
+  });
+
+  it("logs a script's command with its caller and shortened arguments", () => {
+    const { cluster, client, ask } = rig(options);
+    const script = "redis.call('lrange','{a}cheap',0,-1);return(redis.call('lrem',KEYS[1],0,('x'):rep(130)))";
+    client.call('client setname worker', `eval ${script} 1 {a}costly`);
+    cluster.advance(100);
+    const [outer, inner, ...others] = ask('slowlog get');
+    const words = ['lrem', '{a}costly', '0', `${'x'.repeat(128)}... (2 more bytes)`];
+    expect([inner.slice(2), others]).toEqual([[200_000, words, outer[4], 'worker'], []]);
+  });
+
+  it("leaves out a script's command below the threshold", () => {
+    const { cluster, client, logged } = rig(options);
+    cluster.gateways.get('g1')!['parts'].options.slowLogMicros = 300_000;
+    client.call(`eval ${SCRIPT} 1 {a}costly`);
+    cluster.advance(100);
+    expect(logged()).toEqual([]);
   });
 });
 

@@ -3,7 +3,7 @@
  * or failed. A command that is split into sub-requests is recorded when its last sub-request ends, and one that runs in steps is
  * reported as a whole. The command runner reports the commands that the gateway executes itself.
  */
-import { type CommandRow, type Request, requestOfWords, shownWords } from '#libs/commands';
+import { type CommandRow, type Request, requestOfWords, shownWords, SLOW_LOG_WORDS } from '#libs/commands';
 import { DecodeError, hasHeadroom, hexText, latin1Bytes } from '#libs/foundation/kernel';
 import type { TraceContext } from '#libs/foundation/ports';
 import { RequestScanner } from '#libs/protocol/resp';
@@ -13,7 +13,6 @@ import { type CostOwner, costOwnerOf } from '../context/node-costs.js';
 import type { RoutedOperations, SlowOperations, EndedCommand, TimedCommand } from '../routing/router-events.js';
 import type { InFlightFrame } from '../in-flight/node-link.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
-import { SLOW_LOG_WORDS } from '../sessions/split-command.js';
 import { clientAddress } from '../sessions/client-address.js';
 import type { LatencyEvents } from './latency-events.js';
 import { PipelineShares } from './pipeline-shares.js';
@@ -202,6 +201,14 @@ export class SlowRequests implements SlowOperations {
     const request = { command, session, startedMs, durationMs, ...place, error, traceId };
     if (ended.items === undefined) this.record(request, shownWords(requestOfWords(words()), SLOW_LOG_WORDS), ownMs);
     else this.recordTransaction(request, ended, ownMs, nowMs);
+  }
+
+  /** As in Redis, a slow command of a script has an entry of its own, before that of the script. */
+  onScriptCall(origin: TimedCommand, storeId: number, words: readonly string[], ms: number): void {
+    const place = { nodeId: '', store: this.storeName(storeId), slot: -1, partition: -1 };
+    const request = { ...origin, durationMs: ms, ...place, error: '', traceId: '' };
+    if (ms < this.logThresholdMs || isUnrecorded(request)) return;
+    if (this.admits('', ms, this.parts.clock.monotonicMs())) this.log(request, words, ms);
   }
 
   /** The hook gets the whole transaction, and the log those of its commands that are slow by themselves. */

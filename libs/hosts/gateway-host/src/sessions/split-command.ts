@@ -1,9 +1,6 @@
 /** What the slow log needs to record a command once, although several operations carry its sub-requests. */
-import type { Request, ShownLimits } from '#libs/commands';
+import { type Request, SLOW_LOG_WORDS } from '#libs/commands';
 import { BufferPool, copyBytes } from '#libs/foundation/kernel';
-
-/** What the slow log shows of a request. These are the limits of Redis. */
-export const SLOW_LOG_WORDS: ShownLimits = { maxWords: 32, maxWordBytes: 128, maxBytes: Infinity };
 
 export interface SplitCommand {
   /** Whether the sub-request that ends next is the last one, and therefore the slowest. */

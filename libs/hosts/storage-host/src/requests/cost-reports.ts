@@ -1,15 +1,13 @@
 /**
  * Times the calls whose cost varies, and reports the costly ones to their gateways. A gateway sees only latencies, which
- * are the same for all commands of a pipeline. Other calls are not worth a reading of the clock.
+ * are the same for all commands of a pipeline.
  */
-import { type CommandTable, hcTx } from '#libs/commands';
+import type { CommandTable } from '#libs/commands';
 import type { Clock } from '#libs/foundation/ports';
 import { encodeCost } from '#libs/protocol/wire';
+import { MIN_REPORTED_MS, timedCommands } from '../context/timed-commands.js';
 import type { Call } from '../gateways/call.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
-
-/** This also bounds the number of reports in a second. */
-const MIN_REPORTED_MS = 1;
 
 export class CostReports {
   /** By command id, 1 for those that are timed. */
@@ -24,9 +22,7 @@ export class CostReports {
     commands: CommandTable,
     private readonly clock: Clock,
   ) {
-    this.timed = new Uint8Array(commands.maxId + 1);
-    for (const { id, flags, complexity } of [...commands.all(), hcTx])
-      this.timed[id] = flags.includes('fast') || complexity === 'O(1)' ? 0 : 1;
+    this.timed = timedCommands(commands);
   }
 
   /** Returns whether the call is timed. If so, call {@link end} after it. */

@@ -19,11 +19,13 @@ import {
   type Steps,
   type StorageCommand,
 } from '#libs/commands';
+import { isUsed } from '#libs/control/cluster';
 import { assert, assertNever, ByteWriter, DecodeError, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock, ScriptReply } from '#libs/foundation/ports';
 import {
   allowsOom,
   declaredKeys,
+  encodeTimeReport,
   ExecutionDeadline,
   runLimits,
   type ScriptEnvironment,
@@ -39,6 +41,7 @@ import {
   type ScriptItem,
 } from '#libs/protocol/wire';
 import type { TransactionOptions } from '../context/options.js';
+import { MIN_REPORTED_MS, timedCommands } from '../context/timed-commands.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import { NO_CELL } from '../leases/key-leases.js';
 import { MIN_AWAITED_BYTES } from '../memory/memory-waiters.js';
@@ -57,6 +60,9 @@ const MAX_SHARED_BYTES = 1024 * 1024;
 const MINUS = 0x2d;
 /** The replies of a transaction that cannot be undone replace an interruption with this error. */
 const CANNOT_WAIT = 'ERR this command cannot run in a transaction that flushes or swaps databases';
+
+/** No time of a script's command is reported once the reports and messages of a transaction have this size. */
+const MAX_TIME_REPORT_BYTES = 64 * 1024;
 
 /** Calls a command's handler, once the keyspace is bound to its request. */
 export interface CommandHandlers {
@@ -81,6 +87,7 @@ export interface ItemRunnerParts {
   readonly workspace: Workspace;
   readonly admission: CallAdmission;
   readonly drafts: DraftApplier;
+  featureLevel(): number;
 }
 
 /** What a run of items needs to know about its request. */
@@ -122,9 +129,11 @@ export class ItemRunner implements ScriptEnvironment {
   private readonly callReply: { -readonly [Field in keyof ScriptReply]: ScriptReply[Field] };
   /** Whether the run's commands need no admission. Nothing that decides this changes while its items run. */
   private isClear = false;
+  private readonly isTimed: Uint8Array;
 
   constructor(private readonly parts: ItemRunnerParts) {
     this.deadline = new ExecutionDeadline(parts.clock);
+    this.isTimed = timedCommands(parts.commands);
     this.callReply = { buffer: parts.reply.buffer, offset: 0, length: 0 };
   }
 
@@ -276,7 +285,7 @@ export class ItemRunner implements ScriptEnvironment {
       reply.version = version;
       this.interruption =
         (this.hasCalled ? this.checkTime() : undefined) ??
-        this.runCommand(command, request, database, undefined) ??
+        this.runScriptCommand(command, request, database) ??
         this.checkSize();
       this.hasCalled = true;
       this.hasRunWrite ||= this.run.isOutOfMemory && command.flags.includes('write');
@@ -287,6 +296,20 @@ export class ItemRunner implements ScriptEnvironment {
     callReply.offset = scriptReplyAt;
     callReply.length = reply.length - scriptReplyAt;
     return callReply;
+  }
+
+  /** Reports a costly command for the slow log, unless the report might make the transaction too large. */
+  private runScriptCommand(command: StorageCommand, request: Request, database: number): Interruption | undefined {
+    if (this.isTimed[command.id] === 0) return this.runCommand(command, request, database, undefined);
+    const { clock } = this.parts;
+    const beganMs = clock.monotonicMs();
+    const interruption = this.runCommand(command, request, database, undefined);
+    const ms = clock.monotonicMs() - beganMs;
+    if (ms < MIN_REPORTED_MS || !isUsed('timedScriptCalls', this.parts.featureLevel())) return interruption;
+    const report = encodeTimeReport(ms, request);
+    if (this.afterCommitBytes + report.length <= Math.min(MAX_TIME_REPORT_BYTES, this.maxBytes / 2))
+      this.afterCommit(report);
+    return interruption;
   }
 
   /** Without a gateway in this process, the client's gateway has to run the script. */

@@ -77,7 +77,8 @@ export class NodeTransactions {
       receivers: (kind, channel, { gatewayId = '' }) =>
         parts.subscribers.seenFrom(gatewayId).receivers(kind, channel, 0, channel.length),
     });
-    const items = new ItemRunner({ ...shared, admission, scripts });
+    const featureLevel = (): number => parts.table.ownership.applied?.featureLevel ?? 0;
+    const items = new ItemRunner({ ...shared, admission, scripts, featureLevel });
     this.watches = new WatchedKeys(events, options.maxWatchedKeys);
     this.steps = new TransactionSteps({ ...shared, admission, items, watches: this.watches });
     this.protocol = new CommitProtocol({ ...shared, steps: this.steps });

@@ -1,6 +1,6 @@
 /** Ends a job: publishes its messages, counts it, and passes its reply on. */
 import { assert, latin1Bytes } from '#libs/foundation/kernel';
-import { channelKindOf, readAuditReport, readCallReport, readDenial } from '#libs/hosts/script-host';
+import { channelKindOf, readAuditReport, readCallReport, readDenial, readTimeReport } from '#libs/hosts/script-host';
 import { RequestScanner } from '#libs/protocol/resp';
 import type { MessageReceipt, TransactionItem, TransactionReply } from '#libs/protocol/wire';
 import { errorWord } from '../../context/error-word.js';
@@ -60,6 +60,11 @@ export class JobEnding {
       const call = readCallReport(scanner, diagnostics.monitors.isActive);
       if (call !== undefined) {
         diagnostics.observeScriptCall(submission.footprint.storeId, call, sampleWeight);
+        continue;
+      }
+      const timed = readTimeReport(scanner);
+      if (timed !== undefined) {
+        diagnostics.slow.onScriptCall(submission.origin, submission.footprint.storeId, timed.words, timed.ms);
         continue;
       }
       const audited = readAuditReport(scanner);
