@@ -614,7 +614,12 @@ describe('INFO', () => {
     (value, line) => {
       const view = { path: 'persistence.enabled', value, defaultValue: 'true', runtime: false, origin: '' };
       const bench = benchOf({
-        settings: { directiveValues: () => [], views: () => [view], faultsOf: () => [], rewrite: () => undefined },
+        settings: {
+          directiveValues: () => new Map(),
+          views: () => [view],
+          faultsOf: () => [],
+          rewrite: () => undefined,
+        },
       });
       const client = bench.client();
       const sendHeartbeat = (nodeId: string, logRefuses: boolean): void => {
