@@ -62,6 +62,16 @@ it('keeps the users of a store that it drops and creates anew', async () => {
   expect([isDropped, rig.call('ACL LIST')]).toEqual([true, expect.stringContaining('user ann on ')]);
 });
 
+it('does not claim to have dropped the store of a confined user', async () => {
+  const rig = new Rig();
+  rig.call('STORE CREATE team');
+  await runBackup(rig.job, file, ['team']);
+  rig.call('ACL SETUSER default resetstores store=team');
+  await restore(rig, { stores: ['team'], isOwnStore: true });
+  expect(rig.output).toContain('Restored 0 keys, 1 store');
+  expect(rig.output).not.toContain('dropped');
+});
+
 it('replaces a store at a server without KEEPUSERS', async () => {
   const rig = new Rig();
   rig.call('STORE CREATE team');

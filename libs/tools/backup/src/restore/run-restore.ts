@@ -219,9 +219,12 @@ async function restore(job: Job, { backup, plan, target, existing }: Restore, op
   try {
     for (const store of plan.stores) {
       job.signal.throwIfAborted();
+      if (options.isOwnStore === true) {
+        await target.call(['FLUSHALL'], { store: store.name, database: 0 });
+        continue;
+      }
       const previous = existing.find(({ name }) => name === store.name);
-      if (options.isOwnStore === true) await target.call(['FLUSHALL'], { store: store.name, database: 0 });
-      else await restoreStore(target, store, previous, reporter);
+      await restoreStore(target, store, previous, reporter);
       if (previous !== undefined && !isRestoredInPlace(previous, store) && options.overwrite !== true)
         reporter.warn(`The empty store ${store.name} was dropped and recreated.`);
     }
