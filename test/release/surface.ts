@@ -113,9 +113,10 @@ export async function startUsedCluster(release: string): Promise<HyperCacheClust
   try {
     await cluster.whenReady();
     await withRaw(cluster.gateways[0].ports.respPort, async (raw) => {
-      for (const store of stores.map((line) => line.split(' '))) {
-        expect(await raw.run('STORE', 'CREATE', ...store)).toBe('OK');
-        expect(await raw.run('SELECT', store[0])).toBe('OK');
+      for (const store of stores) expect(await raw.run('STORE', 'CREATE', ...store.split(' '))).toBe('OK');
+      // The requests of `default` have no label for their store.
+      for (const name of ['default', ...stores.map((store) => store.split(' ')[0])]) {
+        expect(await raw.run('SELECT', name)).toBe('OK');
         await eventually('a write succeeds', async () => expect(await raw.run('SET', 'key', 'value')).toBe('OK'));
         await raw.run('GET', 'key');
         await raw.run('INCR', 'key');
