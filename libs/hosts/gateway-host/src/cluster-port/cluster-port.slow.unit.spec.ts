@@ -336,7 +336,8 @@ describe('the keys of a slot', () => {
   it('include TOGETHER keys in the slot that stores them', () => {
     const { call } = formed().client();
     call('STORE CREATE s TOGETHER a', 'SELECT s', 'MSET a1 v a2 v b v');
-    expect(call(COUNT)).toBe(':2\r\n');
+    // The slot is that of the store's name and the prefix.
+    expect(call(`CLUSTER COUNTKEYSINSLOT ${slotOf('sa')}`)).toBe(':2\r\n');
   });
 
   it('leave out those that the user may not read', () => {
