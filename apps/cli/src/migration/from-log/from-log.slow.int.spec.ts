@@ -49,6 +49,19 @@ it('keeps expiries, matches renamed keys, and names the stores that it leaves ou
     await expect(world.backup(atMs, { nodes: [node] })).rejects.toThrow('is not a folder; give the data folder');
 });
 
+it('lists a large deletion once although it stalls', async () => {
+  world = new PastCluster(2);
+  const users = names('user:', 300);
+  world.call(mset(users));
+  world.wait(50);
+  for (const [part, pauseMs] of [3_000, 8_000, 50].entries()) {
+    world.call(`DEL ${users.slice(100 * part, 100 * (part + 1)).join(' ')}`);
+    world.wait(pauseMs);
+  }
+  world.copyFolders();
+  expect((await world.moments()).map((line) => /\d+ keys/.exec(line)?.[0])).toEqual(['200 keys', '100 keys']);
+});
+
 it('lists each deletion and flush once, with a time before it, also beside steady deletions', async () => {
   world = new PastCluster(2);
   const [users, carts] = [names('user:', 150), names('cart', 20)];

@@ -8,6 +8,8 @@ import { latin1Text } from '#libs/foundation/kernel';
 const MANY_KEYS = 100;
 /** Deletions are counted per second. A pause of more than this ends a run of them. */
 const PAUSE_MS = 1_000;
+/** A run of many keys continues after this long, because its client or a node may have stalled. */
+const STALL_MS = 5_000;
 /** A second with this many times the deletions of the earlier ones begins a new run. */
 const SURGE_FACTOR = 10;
 /** Runs that begin within this time are one moment. A surge's run can begin a second early. */
@@ -105,7 +107,8 @@ function runsOf(bySecond: ReadonlyMap<number, Run>): Run[] {
     const usualKeys = run === undefined ? 0 : run.keys / Math.max(1, (run.lastMs - run.firstMs) / 1_000);
     const precedesSurge = (seconds[i + 1]?.keys ?? 0) >= Math.max(MANY_KEYS, SURGE_FACTOR * usualKeys);
     const isSteady = run !== undefined && run.lastMs - run.firstMs >= PAUSE_MS;
-    if (run === undefined || second.firstMs - run.lastMs > PAUSE_MS || (isSteady && precedesSurge))
+    const pauseMs = run !== undefined && run.keys >= MANY_KEYS ? STALL_MS : PAUSE_MS;
+    if (run === undefined || second.firstMs - run.lastMs > pauseMs || (isSteady && precedesSurge))
       runs.push({ ...second });
     else extend(run, second);
   }
