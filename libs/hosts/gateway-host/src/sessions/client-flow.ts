@@ -15,6 +15,11 @@ const OPERATION_BYTES = 192;
 /** After rounds in which nothing was executed, the next one waits. The delay doubles between these bounds. */
 const MIN_BACKOFF_MS = 2;
 const MAX_BACKOFF_MS = 64;
+/**
+ * The size of the first round. A flow is also deferred behind a write that waits for a lock or a lease. Its operations can then
+ * all run, and each further round would cost a round trip, or a whole timeout.
+ */
+const FIRST_WINDOW = 64;
 
 /** An operation whose last attempt was definitely not executed. */
 export interface DeferredOperation {
@@ -133,7 +138,8 @@ export class ClientFlow implements OperationFlow {
   private endRound(nowMs: number): void {
     const executed = Math.max(0, this.roundSize - this.returned.filter((each) => 'record' in each).length);
     const hasFailed = this.roundSize > 0 && executed === 0;
-    this.window = this.isFenced ? executed + 1 : Math.max(this.window, 2 * executed);
+    if (this.roundSize === 0) this.window = FIRST_WINDOW;
+    else this.window = this.isFenced ? executed + 1 : Math.max(this.window, 2 * executed);
     this.nextRoundAtMs = nowMs + (hasFailed ? backoffMs(this.failedRounds, MIN_BACKOFF_MS, MAX_BACKOFF_MS) : 0);
     this.failedRounds = hasFailed ? this.failedRounds + 1 : 0;
     for (const operation of this.returned.toSorted((a, b) => b.ordinal - a.ordinal)) this.waiting.push(operation);
