@@ -91,6 +91,29 @@ describe('the replies at a gateway', () => {
     for (let i = 0; i < 10; i++) expect(read('GET k').reply).toBe(bulk(VALUE));
   });
 
+  it('are removed by a flush, so that they take no room from later ones', () => {
+    const rig = hotRig({ nodes: 1, store: { replicas: 1 } });
+    const entries = (): number => rig.gateways[0].parts.hotReads.memory.replies.engine.stats().entries;
+    rig.heat('GET a', 'GET b');
+    expect(entries()).toBe(2);
+    rig.writer.call('SET other v', 'FLUSHALL');
+    expect(entries()).toBe(0);
+  });
+
+  it('answer an MGET of more keys than are loaded together, but not one with a very long key', () => {
+    const rig = hotRig({ nodes: 1, store: { replicas: 1 } });
+    const keys = manyKeys(150);
+    rig.writer.call(['MSET', ...keys.flatMap((key) => [key, key])]);
+    rig.cluster.advance(200);
+    rig.heat(['MGET', ...keys]);
+    const values = keys.map(bulk).join('');
+    expect(rig.read(['MGET', ...keys])).toEqual({ reply: `*150\r\n${values}`, hits: 1 });
+    expect(rig.read(['MGET', ...keys, 'k'.repeat(2_000)])).toEqual({
+      reply: `*151\r\n${values}${bulk(null)}`,
+      hits: 0,
+    });
+  });
+
   it('are removed by an erasure', () => {
     const rig = hotRig({ isKept: true, store: { historyMs: 3_600_000 } });
     const entries = (): number => rig.gateways[0].parts.hotReads.memory.replies.engine.stats().entries;

@@ -35,7 +35,7 @@ import { ReadDemand } from './read-demand.js';
 
 const MINUS = 0x2d;
 /** The most leases that are being asked for at a time. */
-const MAX_FETCHES = 1_024;
+const MAX_FETCHES = 4_096;
 /** An MGET with a longer reply goes to the nodes, whose flow control paces it. */
 const MAX_JOINED_BYTES = 256 * 1024;
 
@@ -59,6 +59,8 @@ interface Memory {
   readonly demand: ReadDemand;
   /** By cell, the ordinal of its last revocation. */
   readonly revokedAt: Float64Array;
+  /** The highest of those. A later entry needs no look at its cells, which mostly misses the processor's cache. */
+  lastRevokedAt: number;
 }
 
 export class HotReads {
@@ -106,7 +108,8 @@ export class HotReads {
     const isFound =
       command === this.mget
         ? this.findEach(memory, session, request, keys)
-        : this.findOne(memory, session, command, request, 1, keys.partitions[0]);
+        : memory.replies.select(command.id, session, request, 1, request.count) &&
+          this.findOne(memory, session, command, request, 1, keys.partitions[0]);
     if (!isFound || session.schedule.mayUse(keys)) return false;
     statistics.hotReads++;
     for (let i = 0; i < keys.count; i++) {
@@ -169,15 +172,16 @@ export class HotReads {
     const ordinal = this.parts.router.operations.nextOrdinal();
     for (let partition = 0; partition < routing.partitionCount; partition++)
       if (!hasSameRoute(before, routing, partition)) this.revoke(partitionCell(partition), ordinal);
-    for (const { id } of before.table.stores) {
-      if (hasSameStore(before, routing, id)) continue;
-      this.revoke(storeCell(id), ordinal);
-      this.memory?.replies.clear(id);
-    }
+    for (const { id } of before.table.stores)
+      if (!hasSameStore(before, routing, id)) this.revoke(storeCell(id), ordinal);
   }
 
+  /** A revoked store's entries are freed at once, because evicting them later would count against new leases. */
   private revoke(cell: number, ordinal: number): void {
-    if (this.memory !== undefined) this.memory.revokedAt[cell] = ordinal;
+    const { memory } = this;
+    if (memory === undefined) return;
+    memory.revokedAt[cell] = memory.lastRevokedAt = ordinal;
+    if (cell >= storeCell(0) && cell < partitionCell(0)) memory.replies.clear(cell - storeCell(0));
   }
 
   private serves({ storeId, levelFlags, tracking, schedule }: GatewaySession): boolean {
@@ -192,18 +196,21 @@ export class HotReads {
     const replies = new LeasedReplies(this.parts.options.hotReadBytes, this.parts.rng.nextU32(), () =>
       demand.onEvicted(),
     );
-    return (this.memory = { replies, demand, revokedAt: new Float64Array(LEASE_CELLS) });
+    return (this.memory = { replies, demand, revokedAt: new Float64Array(LEASE_CELLS), lastRevokedAt: 0 });
   }
 
   /** Joins the entries of GET. They are all valid at one moment, so the reply is atomic. */
   private findEach(memory: Memory, session: GatewaySession, request: Request, keys: RequestKeys): boolean {
     const { joined, reply } = this;
+    const { replies } = memory;
     if (keys.count > this.missing.length) this.missing = new Uint8Array(keys.count);
     joined.reset();
     joined.arrayHeader(keys.count);
     let hasAll = true;
     for (let i = 0; i < keys.count && joined.length <= MAX_JOINED_BYTES; i++) {
-      if (i % PREFETCH_KEYS === 0) this.prefetch(memory.replies, session, request, 1 + i);
+      const end = Math.min(request.count, 1 + i + PREFETCH_KEYS);
+      if (i % PREFETCH_KEYS === 0 && !replies.prefetch(this.get.id, session, request, 1 + i, end)) return false;
+      replies.selectPrefetched(i % PREFETCH_KEYS);
       if (!this.findOne(memory, session, this.get, request, 1 + i, keys.partitions[i])) hasAll = false;
       else if (hasAll) joined.bytes(reply.buffer, reply.offset, reply.length);
     }
@@ -213,15 +220,7 @@ export class HotReads {
     return hasAll && joined.length <= MAX_JOINED_BYTES;
   }
 
-  private prefetch(replies: LeasedReplies, session: GatewaySession, request: Request, first: number): void {
-    const { protocol, storeId, database } = session;
-    const end = Math.min(request.count, first + PREFETCH_KEYS);
-    for (let i = first; i < end; i++)
-      if (replies.select(this.get.id, protocol, storeId, request, i, i + 1)) replies.expect(storeId, database);
-    replies.prefetch();
-  }
-
-  /** Looks up the read of the key in argument `first`. */
+  /** Looks up the selected read, whose key is argument `first`. */
   private findOne(
     memory: Memory,
     session: GatewaySession,
@@ -233,14 +232,13 @@ export class HotReads {
     const { replies } = memory;
     const { storeId, database } = session;
     const { nowMs, reply } = this;
-    const end = command === this.get ? first + 1 : request.count;
     const lease = this.leaseOf[partition];
-    if (lease === undefined || !replies.select(command.id, session.protocol, storeId, request, first, end))
-      return false;
-    if (!replies.find(storeId, database) || !this.isValid(memory, lease, storeId, partition)) {
-      if (!memory.demand.onMiss(replies.hash)) return false;
-      if (!lease.use(nowMs) || this.fetches >= MAX_FETCHES) memory.demand.restart(replies.hash);
-      else this.plan(replies, session, command, { request, first, end, partition });
+    if (lease === undefined) return false;
+    if (!replies.find(session) || !this.isValid(memory, lease, storeId, partition)) {
+      const hash = replies.hash(database);
+      if (!memory.demand.onMiss(hash)) return false;
+      if (!lease.use(nowMs) || this.fetches >= MAX_FETCHES) memory.demand.restart(hash);
+      else this.plan(replies.selected(session), session, command, { request, first, partition, hash });
       return false;
     }
     if (!lease.use(nowMs)) return false;
@@ -254,24 +252,26 @@ export class HotReads {
     return true;
   }
 
-  private isValid({ replies, revokedAt }: Memory, lease: NodeLease, storeId: number, partition: number): boolean {
+  private isValid(memory: Memory, lease: NodeLease, storeId: number, partition: number): boolean {
+    const { replies, revokedAt } = memory;
     const { ordinal } = replies;
+    if (ordinal <= lease.voidBefore || this.nowMs >= replies.endsAtMs) return false;
+    if (ordinal > memory.lastRevokedAt) return true;
     return (
       ordinal > revokedAt[replies.cell] &&
       ordinal > revokedAt[storeCell(storeId)] &&
-      ordinal > revokedAt[partitionCell(partition)] &&
-      ordinal > lease.voidBefore &&
-      this.nowMs < replies.endsAtMs
+      ordinal > revokedAt[partitionCell(partition)]
     );
   }
 
   private plan(
-    replies: LeasedReplies,
-    { storeId, database, isResp3 }: GatewaySession,
+    read: ReadName,
+    { isResp3 }: GatewaySession,
     { id: commandId, name }: StorageCommand,
-    { request, first, end, partition }: { request: Request; first: number; end: number; partition: number },
+    { request, first, partition, hash }: { request: Request; first: number; partition: number; hash: number },
   ): void {
     const { writer } = this;
+    const end = commandId === this.get.id ? first + 1 : request.count;
     writer.reset();
     writer.arrayHeader(1 + end - first);
     writer.bulkText(name);
@@ -279,8 +279,7 @@ export class HotReads {
     writer.u8(LEASE_REQUEST);
     // At QUORUM, the reply waits until its value is committed.
     const flags = consistencyFlags(CONSISTENCY.quorum) | (isResp3 ? OPERATION_FLAGS.resp3 : 0);
-    const read = replies.selected(storeId, database);
-    this.unsent.push({ name: read, hash: replies.hash, commandId, flags, partition, command: writer.toBytes() });
+    this.unsent.push({ name: read, hash, commandId, flags, partition, command: writer.toBytes() });
     this.fetches++;
   }
 

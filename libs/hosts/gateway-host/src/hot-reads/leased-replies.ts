@@ -40,6 +40,13 @@ export interface ReadName {
   readonly bytes: Uint8Array;
 }
 
+/** The connection that reads. */
+export interface Reader {
+  readonly storeId: number;
+  readonly database: number;
+  readonly protocol: number;
+}
+
 export interface ReplyLease {
   /** The ordinal from before the lease was asked for. */
   readonly ordinal: number;
@@ -49,16 +56,16 @@ export interface ReplyLease {
 }
 
 export class LeasedReplies {
-  /** Of the read that was last given to {@link find}. */
-  hash = 0;
   /** Shows the entry that {@link find} has found, until the next call. */
   readonly entry = new EntryView();
   private view: DataView = new DataView(new ArrayBuffer(0));
   private viewed: Uint8Array | undefined = undefined;
   private readonly engine: StoreEngine;
-  private readonly name = new ByteWriter(2 * MAX_READ_BYTES);
-  private readonly upcoming = new PrefetchBatch();
-  private readonly upcomingNames = new ByteWriter();
+  private readonly names = new ByteWriter(2 * MAX_READ_BYTES);
+  /** The selected read's place in {@link names}. */
+  private nameOffset = 0;
+  private nameLength = 0;
+  private readonly batch = new PrefetchBatch();
   private readonly body = new ByteWriter();
   private readonly groupBytes = new Float64Array(GROUPS);
 
@@ -74,47 +81,67 @@ export class LeasedReplies {
     return this.engine.usedBytes;
   }
 
-  /** Names the read that has the arguments from `first` up to `end`. Returns false if they are too long. */
-  select(commandId: number, protocol: number, storeId: number, request: Request, first: number, end: number): boolean {
-    const { name } = this;
-    const { buffer, offsets, lengths } = request;
-    name.length = 0;
-    name.u16(commandId);
-    name.u16(storeId);
-    name.u8(protocol);
+  /** The hash of the selected read. */
+  hash(database: number): number {
+    return this.engine.hashOf(database, this.names.buffer, this.nameOffset, this.nameLength);
+  }
+
+  /** Selects the read that has the arguments from `first` up to `end`. Returns false if they are too long. */
+  select(commandId: number, reader: Reader, request: Request, first: number, end: number): boolean {
+    this.names.length = 0;
+    return this.addName(commandId, reader, request, first, end);
+  }
+
+  /**
+   * Names one read for each argument from `first` up to `end`, and loads their entries into the processor's cache together, so
+   * that their cache misses overlap. Returns false if an argument is too long.
+   */
+  prefetch(commandId: number, reader: Reader, request: Request, first: number, end: number): boolean {
+    const { names, batch } = this;
+    names.length = 0;
+    batch.clear();
     for (let i = first; i < end; i++) {
-      if (name.length + lengths[i] > MAX_READ_BYTES) return false;
-      name.u16(lengths[i]);
-      name.bytes(buffer, offsets[i], lengths[i]);
+      if (!this.addName(commandId, reader, request, i, i + 1)) return false;
+      batch.add(reader.storeId % GROUPS, reader.database, this.nameOffset, this.nameLength);
     }
+    this.engine.prefetch(batch, names.buffer);
     return true;
   }
 
-  /** Adds the selected read to those that {@link prefetch} loads. */
-  expect(storeId: number, database: number): void {
-    const { name, upcoming, upcomingNames } = this;
-    upcoming.add(storeId % GROUPS, database, upcomingNames.length, name.length);
-    upcomingNames.bytes(name.buffer, 0, name.length);
+  /** Selects a read of the last {@link prefetch}. */
+  selectPrefetched(index: number): void {
+    this.nameOffset = this.batch.keyOffsets[index];
+    this.nameLength = this.batch.keyLengths[index];
+    this.engine.expectPrefetched(index, index + 1);
   }
 
-  /** Loads the entries of the expected reads into the processor's cache together, so that their cache misses overlap. */
-  prefetch(): void {
-    this.engine.prefetch(this.upcoming, this.upcomingNames.buffer);
-    this.upcoming.clear();
-    this.upcomingNames.length = 0;
+  private addName(commandId: number, reader: Reader, request: Request, first: number, end: number): boolean {
+    const { names } = this;
+    const { buffer, offsets, lengths } = request;
+    const start = names.length;
+    names.u16(commandId);
+    names.u16(reader.storeId);
+    names.u8(reader.protocol);
+    for (let i = first; i < end; i++) {
+      if (names.length - start + lengths[i] > MAX_READ_BYTES) return false;
+      names.u16(lengths[i]);
+      names.bytes(buffer, offsets[i], lengths[i]);
+    }
+    this.nameOffset = start;
+    this.nameLength = names.length - start;
+    return true;
   }
 
   /** Returns a copy of the selected read's name. */
-  selected(storeId: number, database: number): ReadName {
-    return { storeId, database, bytes: this.name.toBytes() };
+  selected({ storeId, database }: Reader): ReadName {
+    return { storeId, database, bytes: this.names.buffer.slice(this.nameOffset, this.nameOffset + this.nameLength) };
   }
 
   /** Looks the selected read up. The accessors below then describe its entry. */
-  find(storeId: number, database: number): boolean {
-    const { engine, name, entry } = this;
+  find({ storeId, database }: Reader): boolean {
+    const { engine, entry } = this;
     const group = storeId % GROUPS;
-    this.hash = engine.hashOf(database, name.buffer, 0, name.length);
-    const ref = engine.findHashed(group, this.hash, database, name.buffer, 0, name.length);
+    const ref = engine.find(group, database, this.names.buffer, this.nameOffset, this.nameLength);
     if (ref === ABSENT) return false;
     engine.read(ref, entry);
     engine.touch(group, ref, 0);
