@@ -29,9 +29,10 @@ function roundTripTable(rows: readonly RoundTripRow[], versions: Versions): stri
   const base = rows.find(({ subject }) => subject === 'standalone');
   return captioned(
     "Median latency with one connection and no pipelining, in ms, measured by the suite's own generator:",
-    [left('Subject'), right('GET'), right('SET'), right('Relative to standalone')],
-    rows.map(({ subject, getMs, setMs }) => [
+    [left('Subject'), right('Hot GET'), right('GET'), right('SET'), right('Relative to standalone')],
+    rows.map(({ subject, hotGetMs, getMs, setMs }) => [
       labelOf(subject, versions),
+      formatFixed(hotGetMs, 3),
       formatFixed(getMs, 3),
       formatFixed(setMs, 3),
       base === undefined ? '' : `${times(getMs / base.getMs)} / ${times(setMs / base.setMs)}`,

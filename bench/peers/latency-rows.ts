@@ -9,6 +9,8 @@ export interface RoundTripRow {
   readonly subject: SubjectName;
   /** Medians. */
   readonly getMs: number;
+  /** Of a GET of always the same key. */
+  readonly hotGetMs: number;
   readonly setMs: number;
 }
 

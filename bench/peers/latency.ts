@@ -31,18 +31,25 @@ interface Timing {
 async function measureRoundTrips(subjects: readonly Subject[], { rounds, runMs }: Timing): Promise<RoundTripRow[]> {
   const keys = drawKeys('uniform', WORKLOAD.keys, WORKLOAD.keys);
   const load = { ...WORKLOAD, keys, connections: 1, pipeline: 1, durationMs: ROUND_TRIP_RUN_SHARE * runMs };
-  const series = subjects.map((subject) => ({ subject, get: new Histogram(), set: new Histogram() }));
+  const series = subjects.map((subject) => ({
+    subject,
+    get: new Histogram(),
+    hot: new Histogram(),
+    set: new Histogram(),
+  }));
   for (let round = 0; round < rounds; round++) {
     progress(`one connection: round ${round + 1} of ${rounds}`);
-    for (const { subject, get, set } of inTurn(series, round)) {
+    for (const { subject, get, hot, set } of inTurn(series, round)) {
       await runClosedLoop(subject, { ...load, command: GET, roundTrips: get });
+      await runClosedLoop(subject, { ...load, command: GET, keys: keys.subarray(0, 1), roundTrips: hot });
       await runClosedLoop(subject, { ...load, command: SET, roundTrips: set });
       await waitForRewrite(subject);
     }
   }
-  return series.map(({ subject, get, set }) => ({
+  return series.map(({ subject, get, hot, set }) => ({
     subject: subject.name,
     getMs: get.percentileMs(50),
+    hotGetMs: hot.percentileMs(50),
     setMs: set.percentileMs(50),
   }));
 }
@@ -74,7 +81,7 @@ async function measureRates(
 }
 
 export const latency: Part = {
-  subjects: UNREPLICATED,
+  subjects: [...UNREPLICATED, 'cluster-3-gateways'],
   measure({ options, subjects: names, versions, runner }) {
     const timing = { rounds: options.rounds ?? ROUNDS, runMs: options.runMs ?? RUN_MS };
     return runner.run(names, async (subjects) => {

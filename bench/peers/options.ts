@@ -15,6 +15,7 @@ export const PARTS = [
   'workloads',
   'replicated',
   'wait',
+  'traffic',
   'cost',
 ] as const;
 export type PartName = (typeof PARTS)[number];
@@ -54,7 +55,7 @@ const QUICK = { rounds: 1, runMs: 100, pipelines: [16], rates: [10_000], workloa
 
 export const USAGE = `usage: npm run bench -- peers [flags]
 
-Compares HyperCache with Valkey, Redis and Memcached, and prints Markdown. A full run takes about 30 minutes.
+Compares HyperCache with Valkey, Redis and Memcached, and prints Markdown. A full run takes about 45 minutes.
 
   --parts <p,...>      some of ${PARTS.join()} (all; with --check or --quick, throughput)
   --subjects <s,...>   some of ${SUBJECTS.join()} (all)
@@ -65,7 +66,7 @@ Compares HyperCache with Valkey, Redis and Memcached, and prints Markdown. A ful
   --rates <n,...>      requests per second of the open-loop runs (${RATES.join()})
   --workloads <w,...>  some of ${WORKLOADS.join()} (all)
   --rounds <n>         rounds (5)
-  --run-ms <n>         length of one run (throughput 700, latency 1000, sizes 250, cost 2000, workloads 1000 in whole seconds)
+  --run-ms <n>         length of one run (throughput 700, latency 1000, sizes 250, traffic and cost 2000, workloads 1000 in whole seconds)
   --quick              one short round at one depth, one rate and two workloads, to try the suite
   --check              exit with 1 if a throughput ratio has regressed against the newest stored result, or if there is none
   --tolerance <n>      how many per cent a ratio may be below the stored one (${TOLERANCE_PERCENT})

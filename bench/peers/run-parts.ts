@@ -13,6 +13,7 @@ import { sizes } from './sizes.js';
 import { start } from './start.js';
 import { SubjectRunner } from './subjects.js';
 import { throughput } from './throughput.js';
+import { traffic } from './traffic.js';
 import { replicated, wait, workloads } from './workloads.js';
 import { writes } from './writes.js';
 
@@ -26,6 +27,7 @@ const PARTS: Readonly<Record<PartName, Part & { readonly title: string }>> = {
   workloads: { title: 'Everyday workloads', ...workloads },
   replicated: { title: 'Three replicas', ...replicated },
   wait: { title: 'Three replicas, beside Valkey with WAIT', ...wait },
+  traffic: { title: 'Production traffic', ...traffic },
   cost: { title: 'Cost at a fixed rate', ...cost },
 };
 

@@ -11,7 +11,7 @@ export const UNREPLICATED = [
   'memcached',
 ] as const;
 /** Three storage nodes with three replicas, and a Valkey primary with two replicas. */
-export const REPLICATED = ['cluster-3-nats', 'cluster-3-direct', 'valkey-3-aof'] as const;
+export const REPLICATED = ['cluster-3-nats', 'cluster-3-direct', 'cluster-3-gateways', 'valkey-3-aof'] as const;
 export const SUBJECTS = [...UNREPLICATED, ...REPLICATED] as const;
 export type SubjectName = (typeof SUBJECTS)[number];
 
@@ -27,6 +27,7 @@ const ROWS: Readonly<Record<SubjectName, { readonly title: string; readonly peer
     'cluster-direct': { title: 'Cluster, direct carrier' },
     'cluster-3-nats': { title: 'Three replicas, NATS' },
     'cluster-3-direct': { title: 'Three replicas, direct carrier' },
+    'cluster-3-gateways': { title: 'Three replicas, two gateways' },
     'valkey-3-aof': { title: 'Valkey', peer: 'valkey', suffix: ', two replicas, AOF' },
     valkey: { title: 'Valkey', peer: 'valkey' },
     'valkey-aof': { title: 'Valkey', peer: 'valkey', suffix: ', AOF' },

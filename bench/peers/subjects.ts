@@ -1,4 +1,4 @@
-/** Starts the subjects, each empty and on free ports. HyperCache runs with its default settings, so its log is on, but replicates at ONE. */
+/** Starts the subjects, each empty and on free ports. HyperCache runs with its default settings, so its log is on. */
 import { ClusterServices } from '../lib/cluster-services.js';
 import { serviceReady, spawnService, type Member } from '../lib/hypercache.js';
 import { startRedis } from '../lib/redis-server.js';
@@ -35,13 +35,14 @@ export async function startStandalone(resources: Resources): Promise<Started> {
   return { port: service.respPort, protocol: 'resp', members: oneProcess(service.process.pid) };
 }
 
-async function startCluster(replicas: number, isDirect: boolean, resources: Resources): Promise<Started> {
+async function startCluster(replicas: number, isDirect: boolean, resources: Resources, gateways = 1): Promise<Started> {
   const flags = ['--replication-factor', String(replicas), ...(isDirect ? DIRECT_CARRIER_FLAGS : [])];
-  const cluster = await ClusterServices.start({ ...SMALL_CLUSTER, storage: replicas }, resources, flags);
-  const gateway = cluster.of('gateway-1');
+  const cluster = await ClusterServices.start({ ...SMALL_CLUSTER, storage: replicas, gateways }, resources, flags);
+  const entrances = Array.from({ length: gateways }, (_, index) => cluster.of(`gateway-${index + 1}`));
+  const [gateway] = entrances;
   const nodes = Array.from({ length: replicas }, (_, index) => cluster.of(`storage-${index + 1}`));
   const members = [
-    { name: 'gateway', pid: gateway.process.pid },
+    ...entrances.map(({ process: { pid } }, index) => ({ name: `gateway${index > 0 ? ` ${index + 1}` : ''}`, pid })),
     ...nodes.map(({ process: { pid } }, index) => ({
       name: `storage node${replicas > 1 ? ` ${index + 1}` : ''}`,
       pid,
@@ -49,7 +50,8 @@ async function startCluster(replicas: number, isDirect: boolean, resources: Reso
     { name: 'NATS', pid: cluster.nats.pid },
     { name: 'coordinator', pid: cluster.of('coordinator-1').process.pid },
   ];
-  const started: Started = { port: gateway.respPort, protocol: 'resp', members };
+  const ports = entrances.map(({ respPort }) => respPort);
+  const started: Started = { port: gateway.respPort, ports, protocol: 'resp', members };
   if (!isDirect) return started;
   await waitForDirectCarrier([gateway, ...nodes]);
   return { ...started, verify: () => verifyDirectCarrier([gateway, ...nodes]) };
@@ -88,6 +90,8 @@ async function start(name: SubjectName, paths: PeerPaths, resources: Resources):
       return startCluster(3, false, resources);
     case 'cluster-3-direct':
       return startCluster(3, true, resources);
+    case 'cluster-3-gateways':
+      return startCluster(3, false, resources, 2);
     case 'valkey-3-aof':
       return startReplicatedValkey(paths.valkey, resources);
     case 'valkey':

@@ -53,6 +53,14 @@ describe('the resp benchmark', () => {
 });
 
 describeWith(['valkey-server'], 'the peers benchmark with Valkey', () => {
+  it('plays production traffic at two gateways', async () => {
+    const report = await benchmark('traffic', 'cluster-3-gateways,valkey-3-aof');
+    for (const pipeline of [1, 16]) {
+      const row = `^\\| Three replicas, two gateways +\\| +${pipeline} \\| +[\\d.,]+ \\((\\d\\.\\d\\d×)\\) \\| +\\1 \\|$`;
+      expect(report).toMatch(new RegExp(row, 'm'));
+    }
+  }, 300_000);
+
   it('compares everyday workloads', async () => {
     const report = await benchmark('workloads', 'standalone,valkey-aof');
     for (const workload of ['get', 'multi']) {

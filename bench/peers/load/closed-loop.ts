@@ -1,4 +1,4 @@
-/** A closed-loop load of one command: each connection sends a pipeline, waits for all its replies and sends the next. */
+/** A closed-loop load: each connection sends a pipeline, waits for all its replies and sends the next. */
 import type { Socket } from 'node:net';
 import type { Histogram } from '../../lib/histogram.js';
 import { withConnections, type ConnectionListener, type Endpoint } from './connection.js';
@@ -6,12 +6,15 @@ import { SET, templatesOf, writeKey, type Template } from './protocol.js';
 import { ReplyReader } from './reply-reader.js';
 
 export interface ClosedLoad {
-  readonly command: number;
+  /** One command, or the command for each of `keys`. */
+  readonly command: number | Uint8Array;
   readonly valueBytes: number;
   readonly connections: number;
   readonly pipeline: number;
   /** Used in order, and again from the start if the run needs more. */
   readonly keys: Uint32Array;
+  /** How many of them earlier runs have used. */
+  readonly skipped?: number;
   /** The run ends at whichever of the two limits it reaches first. */
   readonly maxRequests?: number;
   readonly durationMs?: number;
@@ -31,7 +34,7 @@ const STORE_MAX_PIPELINE = 256;
 
 /** Rejects if any reply is an error or a miss. */
 export function runClosedLoop(endpoint: Endpoint, load: ClosedLoad): Promise<Throughput> {
-  const loop = new ClosedLoop(templatesOf(endpoint.protocol, load.valueBytes)[load.command], load);
+  const loop = new ClosedLoop(templatesOf(endpoint.protocol, load.valueBytes), load);
   return withConnections(endpoint, load.connections, loop, (sockets) => loop.run(sockets));
 }
 
@@ -47,6 +50,9 @@ interface Client {
   readonly reader: ReplyReader;
   /** One pipeline of requests. It is reused after all its replies have arrived. */
   readonly requests: Buffer;
+  /** The template of each of those requests. */
+  readonly templates: Template[];
+  sent: number;
   unanswered: number;
   sentAtMs: number;
 }
@@ -60,7 +66,7 @@ class ClosedLoop implements ConnectionListener {
   private onEnd = (): void => undefined;
 
   constructor(
-    private readonly template: Template,
+    private readonly templates: readonly Template[],
     private readonly load: ClosedLoad,
   ) {}
 
@@ -95,33 +101,40 @@ class ClosedLoop implements ConnectionListener {
   }
 
   private clientOf(socket: Socket): Client {
-    const { template } = this;
+    const { command, pipeline } = this.load;
     const reader = new ReplyReader({
-      expected: () => template,
+      expected: () => client.templates[client.sent - client.unanswered],
       onReply: (error) => {
         if (error !== undefined) throw new Error(`the server replied with an error: ${error}`);
         client.unanswered--;
       },
     });
-    const requests = Buffer.alloc(template.request.length * this.load.pipeline, template.request);
-    const client: Client = { socket, reader, requests, unanswered: 0, sentAtMs: 0 };
+    const { request } = this.templates[typeof command === 'number' ? command : SET];
+    const requests = Buffer.alloc(request.length * pipeline, request);
+    const client: Client = { socket, reader, requests, templates: [], sent: 0, unanswered: 0, sentAtMs: 0 };
     return client;
   }
 
   private send(client: Client, nowMs: number): void {
-    const { keys, pipeline, maxRequests = Infinity } = this.load;
+    const { command, keys, pipeline, skipped = 0, maxRequests = Infinity } = this.load;
     const count = nowMs < this.endMs ? Math.min(pipeline, maxRequests - this.sent) : 0;
     if (count === 0) {
       if (--this.activeClients === 0) this.onEnd();
       return;
     }
-    const { request, keyEnd } = this.template;
+    const { requests } = client;
+    const isMixed = typeof command !== 'number';
+    let length = 0;
     for (let i = 0; i < count; i++) {
-      writeKey(client.requests, i * request.length + keyEnd, keys[this.sent++ % keys.length]);
+      const next = (skipped + this.sent++) % keys.length;
+      const { request, keyEnd } = (client.templates[i] = this.templates[isMixed ? command[next] : command]);
+      if (isMixed) requests.set(request, length);
+      writeKey(requests, length + keyEnd, keys[next]);
+      length += request.length;
     }
-    client.unanswered = count;
+    client.sent = client.unanswered = count;
     client.sentAtMs = nowMs;
-    client.socket.write(count === pipeline ? client.requests : client.requests.subarray(0, count * request.length));
+    client.socket.write(length === requests.length ? requests : requests.subarray(0, length));
   }
 
   private watchForSilence(): NodeJS.Timeout {

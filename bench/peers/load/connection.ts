@@ -5,6 +5,8 @@ import type { Protocol } from './protocol.js';
 
 export interface Endpoint {
   readonly port: number;
+  /** If set, the connections take these ports in turn. */
+  readonly ports?: readonly number[];
   readonly protocol: Protocol;
 }
 
@@ -26,7 +28,11 @@ const GREETING_LIMIT_MS = 30_000;
 const LINE_FEED = 0x0a;
 
 /** `ready` resolves when the server has replied once, so that a run does not measure how it accepts connections. */
-function open({ port, protocol }: Endpoint, index: number, listener: ConnectionListener): Opening {
+function open(
+  { port: first, ports = [first], protocol }: Endpoint,
+  index: number,
+  listener: ConnectionListener,
+): Opening {
   let resolve: () => void;
   let reject: (error: Error) => void;
   const ready = new Promise<void>((...settle) => ([resolve, reject] = settle));
@@ -45,6 +51,7 @@ function open({ port, protocol }: Endpoint, index: number, listener: ConnectionL
     }
     return true;
   };
+  const port = ports[index % ports.length];
   const socket = connect({ port, host: LOOPBACK, noDelay: true, onread: { buffer: READ_BUFFER, callback } })
     .on('error', fail)
     .on('end', () => fail(new Error('the server closed a connection')))
