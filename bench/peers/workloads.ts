@@ -16,6 +16,9 @@ import { scoresOf, workloadsReport, type WorkloadRow } from './workloads-report.
 const ROUNDS = 5;
 const RUN_MS = 1_000;
 const PIPELINE = 16;
+/** A cluster's processes share the cores with V8's compiler, so they need this long to reach their speed. */
+const WARM_UP_SECONDS = 20;
+const WARM_UP = EVERYDAY_WORKLOADS.filter(({ name }) => name === 'set-ex' || name === 'get');
 /** Valkey then replies once a majority of its three copies has the writes, as HyperCache does by default. */
 const WAIT = ['WAIT', '1', '0'];
 const READS = new Set(['get', 'mget-10', 'get-16k', 'hgetall-small', 'zrange-20']);
@@ -77,6 +80,9 @@ const comparedWith = (peer: SubjectName, own: readonly SubjectName[], peerWaits 
     );
     const rows: WorkloadRow[] = [];
     await runner.run(names, async (subjects) => {
+      const clusters = options.quick ? [] : subjects.filter(({ name }) => name.startsWith('cluster'));
+      for (const { port } of clusters)
+        for (const workload of WARM_UP) await generator.run(port, workload, { ...load, seconds: WARM_UP_SECONDS });
       for (const [index, workload] of selected.entries()) {
         progress(`workload ${index + 1} of ${selected.length}: ${workload.name}`);
         rows.push(...(await measureWorkload(generator, subjects, workload, load)));
