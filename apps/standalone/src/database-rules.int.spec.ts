@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RunningService } from '#libs/server/service';
 import { RawConnection } from '../../../test/support/raw-connection.js';
+import { until } from '../../../test/support/until.js';
 import { startInProcess } from './in-process.support.spec.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'hc-database-rules-'));
@@ -82,8 +83,12 @@ it('is notified only of the keys of its database', async () => {
 
 it('undoes a move only if it may use both databases', async () => {
   const client = await connect();
+  // The partitions begin their histories one after the other, and an undo needs all of them.
+  const since = async () => /history_since_ms,(\d+)/.exec(String(await admin.run('STORE', 'INFO', 'default')))![1];
+  await until('every partition has a history', async () => (await since()) !== '0', 20_000);
+  const first = await since();
+  await until('a later millisecond has begun', () => Date.now() > Number(first), 20_000);
   await run('SELECT 1', 'SET moved 1', 'CLIENT SETNAME mover', 'MOVE moved 0', 'SELECT 0');
-  const [, first] = /first=(\d+)/.exec(String(await admin.run('GETAT', 'moved', '-50m')))!;
   const undo = () => client.run(...`UNDO FROM ${first} NAME mover MATCH moved`.split(' '));
   expect(String(await undo())).toContain('outside');
   expect(await admin.run('EXISTS', 'moved')).toBe(1);
@@ -91,4 +96,4 @@ it('undoes a move only if it may use both databases', async () => {
   await undo();
   expect([await admin.run('EXISTS', 'moved'), await client.run('EXISTS', 'moved')]).toEqual([0, 1]);
   client.close();
-});
+}, 60_000);
