@@ -36,6 +36,14 @@ const numbered = (command: string, prefix: string, count: number, rest = ''): st
 
 export function filterCases(cluster: () => HyperCacheCluster): void {
   describe('the filter of a store', () => {
+    const setHotReadBytes = (value: string): Promise<void> =>
+      withRaw(cluster().gateways[0].ports.respPort, async (raw) =>
+        expect(await raw.run('CONFIG', 'SET', 'limits.hot_read_bytes', value)).toBe('OK'),
+      );
+    // If the hashes of two keys collide, a gateway asks for a lease, which is one more lookup than the case counts.
+    beforeAll(() => setHotReadBytes('0'));
+    afterAll(() => setHotReadBytes('default'));
+
     it('is built while the store is in use, answers for absent keys, and can be disabled', async () => {
       const [{ ports }] = cluster().gateways;
       await withRaw(ports.respPort, async (raw) => {

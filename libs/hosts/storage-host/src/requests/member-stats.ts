@@ -121,11 +121,7 @@ function withLease(store: StoreShards, ownership: PartitionOwnership, databases:
   if (databases.length === 0) return [];
   const partition = store.partitionOf(LEASE, 0, LEASE.length);
   if (!ownership.decides(partition, store.factor)) return [];
-  return databases.filter((database) =>
-    [store.entries, store.tier].some(
-      (keys) => (keys?.find(partition, database, LEASE, 0, LEASE.length) ?? ABSENT) !== ABSENT,
-    ),
-  );
+  return databases.filter((database) => store.find(partition, database, LEASE) !== ABSENT);
 }
 
 function servedKeys(store: StoreShards, ownership: PartitionOwnership): StorageDetails['served'][number] {

@@ -59,6 +59,15 @@ describe('the filter of a store', () => {
     expect(reads(rig, 'fill', 300)).toEqual(new Array(300).fill(NIL));
   });
 
+  it("counts no lookup for the node's own statistics", () => {
+    const rig = new MemoryRig([withFilter(ON)]);
+    rig.fill(100);
+    build(rig);
+    const before = statsOf(rig);
+    expect(rig.run('hc.nodestats')).toMatch(/^\*2\r\n/);
+    expect(statsOf(rig)).toEqual(before);
+  });
+
   it('releases its memory when it is switched off, and follows its configured rate', () => {
     const rig = new MemoryRig([withFilter(ON)]);
     rig.fill(5_000);
