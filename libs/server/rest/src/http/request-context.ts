@@ -48,7 +48,7 @@ const CORRELATION_ID = new RegExp(`^[\\x21-\\x7e]{1,${REST_BOUNDS.maxCorrelation
 const API_PATH = `/${API_PREFIX}/`;
 
 /** The console and other monitors poll these routes, which would use up the samples. */
-const POLLED_PATH = new RegExp(`^/${API_PREFIX}/cluster(?:[/?]|$)`);
+const POLLED_PATH = new RegExp(`^/${API_PREFIX}/(?:cluster/|(?:cluster|stores)(?:\\?|$))`);
 
 /** Captures the path up to a key, and the key, which is the rest of the path including slashes. */
 const KEY_PATH = new RegExp(

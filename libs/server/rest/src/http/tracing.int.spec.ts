@@ -36,13 +36,13 @@ describe('tracing of REST', () => {
     expect(JSON.stringify([span, rest.logger.lines])).not.toContain('secret');
   });
 
-  it('samples no polling of the cluster, unless the caller sends a trace context', async () => {
+  it('samples no polling of the cluster or the list of stores, unless the caller sends a trace context', async () => {
     rest.telemetry.samples = true;
-    for (const path of ['cluster', 'cluster/partitions', 'cluster/moves?x=1'])
+    for (const path of ['cluster', 'cluster/partitions', 'cluster/moves?x=1', 'stores'])
       expect((await rest.fetch(`/api/v1/${path}`)).status).toBe(200);
     expect(rest.telemetry.spans).toEqual([]);
     await rest.fetch('/api/v1/cluster', { headers: { traceparent: `${PARENT}-01` } });
-    await rest.fetch('/api/v1/stores');
+    await rest.fetch('/api/v1/stores/default');
     expect(rest.telemetry.spans).toHaveLength(2);
     await until(() => rest.telemetry.spans.every(({ ended }) => ended));
   });
