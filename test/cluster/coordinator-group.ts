@@ -1,13 +1,13 @@
 // A cluster with three coordinators, and what their metrics say about the group.
 import { withRaw } from '../client-cases/target.js';
 import { startCluster, type HyperCacheCluster } from '../support/hypercache.js';
-import { downAfter } from '../support/patience.js';
+import { downAfter, LATE_ELECTIONS } from '../support/patience.js';
 import type { Printable } from '../support/raw-connection.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually, until } from '../support/until.js';
 
 /** Beside other specs, a leader may get no CPU for seconds, and would by default be replaced after 150 ms. */
-const PATIENT = { ...downAfter(), HC_RAFT_ELECTION_TIMEOUT_MIN_MS: '3500', HC_RAFT_ELECTION_TIMEOUT_MAX_MS: '4500' };
+const PATIENT = { ...downAfter(), ...LATE_ELECTIONS };
 
 export async function metric(service: ServiceProcess, name: string): Promise<number> {
   const { body } = await service.admin('/metrics');

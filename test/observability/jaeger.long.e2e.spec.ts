@@ -10,6 +10,7 @@ import { launchChromium, openConsole } from '../support/browser.js';
 import { freePort } from '../support/free-port.js';
 import { type HyperCacheCluster, startCluster, startStandalone } from '../support/hypercache.js';
 import { Jaeger, type JaegerSpan } from '../support/jaeger.js';
+import { LATE_ELECTIONS } from '../support/patience.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { type Program, runProgram, startProgram } from '../support/programs.js';
 import type { LogLine, ServiceProcess } from '../support/service-process.js';
@@ -79,7 +80,8 @@ async function traced(...words: string[]): Promise<string> {
 
 beforeAll(async () => {
   jaeger = await Jaeger.start();
-  const environment = { ...jaeger.environment, HC_REPLICATION_FACTOR: '3', HC_PARTITIONS: '128' };
+  // A new leader would end the trace of a rebalance.
+  const environment = { ...jaeger.environment, ...LATE_ELECTIONS, HC_REPLICATION_FACTOR: '3', HC_PARTITIONS: '128' };
   cluster = await startCluster({ coordinators: 3, gateways: 2, environment });
   browser = await launchChromium();
   await whenSettled();

@@ -24,6 +24,9 @@ export const downAfter = (silenceMs = 5_000): Record<string, string> => ({
   HC_CLUSTER_FAILURE_DETECTOR_MIN_STD_MS: String(silenceMs / 5),
 });
 
+/** A coordinator stays the leader through a stall of 3 s. */
+export const LATE_ELECTIONS = { HC_RAFT_ELECTION_TIMEOUT_MIN_MS: '3500', HC_RAFT_ELECTION_TIMEOUT_MAX_MS: '4500' };
+
 const SLOW_DETECTOR = {
   'cluster.suspect_after_ms': '30000',
   'cluster.down_after_ms': '40000',
