@@ -25,8 +25,9 @@ const PROMPT = '$ ';
 const ELLIPSIS = '...';
 const END_OF_OUTPUT = '--end-of-output--';
 const SHELL_TIMEOUT_MS = 60_000;
+const MAX_SCANS = 10;
 const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
-/** No example is retried, so a busy machine must not cause a timeout or a failover. */
+/** No error is retried, so a busy machine must not cause a timeout or a failover. */
 const LONG_DEADLINES = {
   HC_REQUEST_TIMEOUT_MS: '20000',
   ...downAfter(20_000),
@@ -65,6 +66,13 @@ function withPorts(command: string, ports: Ports): string {
   });
 }
 
+/** A page of HISTORY-SCAN ends after 2 s, so the command is repeated while a stall leaves it with a cursor. */
+function inOnePage(command: string): string {
+  if (!command.includes(' history-scan ')) return command;
+  const scan = `page=$(${command}); code=$?; case $page in '1) "'[1-9]*) ;; *) break ;; esac`;
+  return `for try in $(seq ${MAX_SCANS}); do ${scan}; done; printf '%s\\n' "$page"; (exit $code)`;
+}
+
 /** A line of `...` matches any number of lines. Within a line, `...` matches any text. */
 function outputPattern(lines: readonly string[]): RegExp {
   const literal = (text: string): string => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
@@ -78,7 +86,7 @@ async function expectOutputs(examples: readonly Example[], ports: Ports): Promis
   expect(examples.length).toBeGreaterThan(0);
   const script = [
     'exec 2>&1 </dev/null',
-    ...examples.flatMap(({ command }) => [withPorts(command, ports), `echo "${END_OF_OUTPUT}$?"`]),
+    ...examples.flatMap(({ command }) => [inOnePage(withPorts(command, ports)), `echo "${END_OF_OUTPUT}$?"`]),
   ].join('\n');
   // Only PATH is passed on: proxy settings and REDISCLI_AUTH would change what the programs do.
   const options = { env: { PATH: process.env.PATH }, timeout: SHELL_TIMEOUT_MS };
